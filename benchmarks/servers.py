@@ -204,6 +204,14 @@ def chosen(names):
     return servers
 
 
+def await_that(what, holds, seconds=60):
+    deadline = time.monotonic() + seconds
+    while not holds():
+        if time.monotonic() > deadline:
+            raise SystemExit("not within %d s: %s" % (seconds, what))
+        time.sleep(0.02)
+
+
 def processor():
     """The processor's name and the number of its cores."""
     model = "unknown processor"

@@ -1,6 +1,5 @@
 package io.redpoll.benchmarks;
 
-import io.redpoll.benchmarks.SteadyLoad.Connection;
 import java.io.IOException;
 import java.util.SplittableRandom;
 
@@ -31,7 +30,7 @@ final class Dataset {
         return "element:" + number + ":" + TEXTS[0].substring(0, 80);
     }
 
-    void fill(Connection to) throws IOException {
+    void fill(CommandSink to) throws IOException {
         for (int i = 0; i < strings; i++) {
             to.add("SET", "string:" + i, TEXTS[i % TEXTS.length]);
         }
@@ -66,21 +65,24 @@ final class Dataset {
         to.flush();
     }
 
-    /// Adds one random write command to the connection's buffer.
-    void write(Connection to, SplittableRandom random) throws IOException {
+    String[] randomRead(SplittableRandom random) {
+        return words("GET", "string:" + random.nextInt(strings));
+    }
+
+    String[] randomWrite(SplittableRandom random) {
         int other = random.nextInt(others);
-        switch (random.nextInt(8)) {
-            case 0, 1, 2, 3 -> to.add("SET", "string:" + random.nextInt(strings), TEXTS[random.nextInt(TEXTS.length)]);
-            case 4 -> to.add("HSET", "hash:" + other, "field:" + random.nextInt(FIELDS), element(random.nextInt(100)));
+        return switch (random.nextInt(8)) {
+            case 0, 1, 2, 3 -> words("SET", "string:" + random.nextInt(strings), TEXTS[random.nextInt(TEXTS.length)]);
+            case 4 -> words("HSET", "hash:" + other, "field:" + random.nextInt(FIELDS), element(random.nextInt(100)));
             case 5 ->
-                to.add("ZADD", "zset:" + other, Integer.toString(random.nextInt(1000)), "member:" + random.nextInt(20));
+                words("ZADD", "zset:" + other, Integer.toString(random.nextInt(1000)), "member:" + random.nextInt(20));
             case 6 ->
-                to.add(
-                        "LSET",
-                        "list:" + other,
-                        Integer.toString(random.nextInt(MEMBERS)),
-                        element(random.nextInt(100)));
-            default -> to.add("SADD", "set:" + other, "member:" + (other + random.nextInt(FIELDS)));
-        }
+                words("LSET", "list:" + other, Integer.toString(random.nextInt(MEMBERS)), element(random.nextInt(100)));
+            default -> words("SADD", "set:" + other, "member:" + (other + random.nextInt(FIELDS)));
+        };
+    }
+
+    private static String[] words(String... words) {
+        return words;
     }
 }
