@@ -426,9 +426,6 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         if (script != null) {
             script.close();
         }
-        var replies = session.reply().take();
-        if (replies != null) {
-            replies.release();
-        }
+        session.reply().release();
     }
 }

@@ -10,6 +10,8 @@ import io.redpoll.node.pubsub.KeyChangeListeners;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
@@ -32,6 +34,7 @@ public final class DispatchContext implements AutoCloseable {
     private final Pauses pauses;
     private final LongCommands longCommands;
     private final Workers workers;
+    private final Queue<Dispatcher> idleDispatchers = new ConcurrentLinkedQueue<>();
     private final AtomicLong flushes = new AtomicLong();
     private volatile boolean scriptsRunAll;
     private final ReentrantReadWriteLock evicting = new ReentrantReadWriteLock();
@@ -67,6 +70,18 @@ public final class DispatchContext implements AutoCloseable {
     /// Creates a dispatcher for an event loop.
     public Dispatcher dispatcher() {
         return new Dispatcher(this);
+    }
+
+    /// A dispatcher for temporary use, until [#giveBack(Dispatcher)]. These are reused, because the node keeps the
+    /// counters and the cached memory of each dispatcher for as long as it runs.
+    Dispatcher borrowDispatcher() {
+        var idle = idleDispatchers.poll();
+        return idle == null ? dispatcher() : idle;
+    }
+
+    void giveBack(Dispatcher dispatcher) {
+        dispatcher.releaseCachedBlocks();
+        idleDispatchers.add(dispatcher);
     }
 
     /// Sets whether scripts may run commands that are forbidden in scripts, for tests (DEBUG SET-DISABLE-DENY-SCRIPTS).

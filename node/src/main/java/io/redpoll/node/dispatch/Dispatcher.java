@@ -140,6 +140,10 @@ public final class Dispatcher implements Runner {
         access.releaseCachedBlocks();
     }
 
+    Access access() {
+        return access;
+    }
+
     /// Frees the heap memory that was allocated for a command with very many keys.
     void forgetKeys() {
         positions.clear();

@@ -4,16 +4,23 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.store.Access;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.ArrayList;
+import java.util.List;
 
 /// A client within the node, for commands that must run exactly as if a client had sent them: its commands take the
 /// usual path, including admission and journal. Used by one thread at a time, which holds no slot lock.
-public final class InternalClient {
+public final class InternalClient implements AutoCloseable {
     private static final long LATER_MS = 5;
 
+    /// How many requests are parsed at once. The dispatcher may stop after any of them, and the rest is parsed again.
+    private static final int BATCH = 64;
+
+    private final DispatchContext dispatch;
     private final Dispatcher dispatcher;
     private final Session session;
     private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
@@ -21,7 +28,8 @@ public final class InternalClient {
     private final Requests requests = new Requests();
 
     public InternalClient(DispatchContext dispatch) {
-        dispatcher = dispatch.dispatcher();
+        this.dispatch = dispatch;
+        dispatcher = dispatch.borrowDispatcher();
         session = Session.within(
                 Caller.INTERNAL, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
     }
@@ -50,7 +58,7 @@ public final class InternalClient {
         while (from < end) {
             requests.clear();
             reader.forget();
-            reader.read(from, end, requests, Integer.MAX_VALUE);
+            reader.read(from, end, requests, BATCH);
             int done = dispatcher.run(session, requests);
             if (done > 0) {
                 from = requests.end(done - 1);
@@ -72,18 +80,36 @@ public final class InternalClient {
         }
     }
 
-    /// Forgets watched keys and an open transaction, and frees the memory of a large reply.
-    public void reset() {
-        dispatcher.closed(session);
-        text.truncate(0);
-        var reply = session.reply().take();
-        if (reply != null) {
-            reply.release();
+    /// The names of at most `max` keys of a slot. Unlike a command, it includes expired keys.
+    public List<byte[]> keysInSlot(int database, int slot, int max) {
+        var keys = new ArrayList<byte[]>();
+        var keyspace = dispatch.keyspace();
+        if (keyspace.size(database, slot) > 0) {
+            var access = dispatcher.access();
+            keyspace.locks().lock(slot);
+            try {
+                access.begin(database, Access.BEFORE_ALL);
+                access.reaping(false);
+                access.keys().keysInSlot(slot, max, (key, type) -> keys.add(key.toBytes()));
+            } finally {
+                keyspace.locks().unlock(slot);
+            }
         }
+        return keys;
     }
 
     /// The journal position after this client's last change.
     public long writtenPosition() {
         return session.writtenPosition();
+    }
+
+    /// Forgets watched keys and an open transaction, and frees the buffers. Must be called exactly once.
+    @Override
+    public void close() {
+        comeBack();
+        dispatcher.closed(session);
+        dispatch.giveBack(dispatcher);
+        text.release();
+        session.reply().release();
     }
 }

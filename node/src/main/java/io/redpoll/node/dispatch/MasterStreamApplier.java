@@ -186,9 +186,6 @@ public final class MasterStreamApplier implements AutoCloseable {
     @Override
     public void close() {
         dispatcher.closed(session);
-        var reply = session.reply().take();
-        if (reply != null) {
-            reply.release();
-        }
+        session.reply().release();
     }
 }

@@ -99,9 +99,6 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
 
     @Override
     public void close() {
-        var replies = session.reply().take();
-        if (replies != null) {
-            replies.release();
-        }
+        session.reply().release();
     }
 }

@@ -7,7 +7,6 @@ import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /// Creates many keys (DEBUG POPULATE). They are set by an internal client, so they are journalled and replicated,
 /// unlike in Redis.
@@ -18,7 +17,6 @@ final class Populate {
     private static final int VALUE_BYTES_MAX = 512 << 20;
 
     private final DispatchContext dispatch;
-    private @Nullable InternalClient client;
 
     Populate(DispatchContext dispatch) {
         this.dispatch = dispatch;
@@ -26,7 +24,7 @@ final class Populate {
 
     /// Creates the keys `prefix:0`, `prefix:1`… with the values `value:0`, `value:1`…, then replies with OK. Existing
     /// keys are not changed. If a size is given, values are truncated or padded with zero bytes.
-    synchronized void run(Call call) {
+    void run(Call call) {
         long count = positive(call, 2);
         var prefix = call.count() > 3 ? call.at(3).toString() : "key";
         long size = call.count() > 4 ? positive(call, 4) : 0;
@@ -34,19 +32,16 @@ final class Populate {
             throw OUT_OF_RANGE;
         }
         call.expect(count);
-        try {
-            populate(call, count, prefix, size);
+        try (var client = new InternalClient(dispatch)) {
+            populate(client, call.session().db(), count, prefix, size);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
         }
         call.reply().ok();
     }
 
-    private void populate(Call call, long count, String prefix, long size) throws InterruptedException {
-        if (client == null) {
-            client = new InternalClient(dispatch);
-        }
-        int database = call.session().db();
+    private static void populate(InternalClient client, int database, long count, String prefix, long size)
+            throws InterruptedException {
         var text = client.text();
         for (long i = 0; i < count; i++) {
             var value = ("value:" + i).getBytes(StandardCharsets.US_ASCII);

@@ -64,9 +64,8 @@ final class FunctionCopy {
     /// Builds a FUNCTION RESTORE command from the reply to FUNCTION DUMP. It uses REPLACE, because an earlier attempt
     /// may have sent the same libraries.
     private static byte[] command(DispatchContext dispatch) throws InterruptedException {
-        var client = new InternalClient(dispatch);
         var command = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-        try {
+        try (var client = new InternalClient(dispatch)) {
             client.text().array(2);
             client.text().bulk("FUNCTION");
             client.text().bulk("DUMP");
@@ -80,11 +79,7 @@ final class FunctionCopy {
             Memory.copy(command.address(), bytes, 0, bytes.length);
             return bytes;
         } finally {
-            client.reset();
-            var buffer = command.take();
-            if (buffer != null) {
-                buffer.release();
-            }
+            command.release();
         }
     }
 

@@ -13,9 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -129,7 +127,6 @@ public final class KeyMigrator implements AutoCloseable {
     private final DispatchContext dispatch;
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
-    private final Queue<InternalClient> clients = new ConcurrentLinkedQueue<>();
     private final Map<Address, MigrationTarget> idle = new ConcurrentHashMap<>();
 
     /// @param tls for connections to other servers
@@ -140,20 +137,14 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     Outcome run(MigrateOptions wanted) {
-        var client = clients.poll();
-        if (client == null) {
-            client = new InternalClient(dispatch);
-        }
-        try {
+        var client = new InternalClient(dispatch);
+        try (client) {
             return run(wanted, client);
         } catch (Refused e) {
             return failed(client, e.text);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return failed(client, "IOERR error or timeout writing to target instance");
-        } finally {
-            client.reset();
-            clients.add(client);
         }
     }
 

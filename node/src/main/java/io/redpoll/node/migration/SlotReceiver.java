@@ -78,9 +78,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         long leadership = state.leadership();
         try {
             if (dispatch.keyspace().size(DATABASE, slot) > 0) {
-                var client = new InternalClient(dispatch);
-                copies.delete(client, slot);
-                client.reset();
+                copies.delete(slot);
             }
         } catch (InterruptedException ending) {
             Thread.currentThread().interrupt();
@@ -119,6 +117,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         public void onNext(SlotData data) {
             if (data.hasMap()) {
                 maps.accept(data.getMap());
+                release();
                 client = new InternalClient(dispatch);
                 began = data.getBegan();
                 leadership = dispatch.state().leadership();
@@ -187,9 +186,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// Deletes keys that remain from an earlier attempt.
         private String empty(InternalClient writer, int slot) {
             var refusal = "";
-            for (var keys = StaleKeyCleaner.keys(dispatch.keyspace(), slot);
+            for (var keys = StaleKeyCleaner.keys(writer, slot);
                     !keys.isEmpty() && refusal.isEmpty();
-                    keys = StaleKeyCleaner.keys(dispatch.keyspace(), slot)) {
+                    keys = StaleKeyCleaner.keys(writer, slot)) {
                 StaleKeyCleaner.write(writer, "UNLINK", keys);
                 refusal = run(writer);
             }
@@ -231,7 +230,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private void release() {
             if (client != null) {
-                client.reset();
+                client.close();
                 client = null;
             }
         }

@@ -32,6 +32,7 @@ final class SlotSender implements AutoCloseable {
     private static final long LOOK_NS = TimeUnit.MICROSECONDS.toNanos(100);
 
     private final DispatchContext dispatch;
+    private final Access access;
     private final RateLimit limit;
     private final RateLimit unlimited = new RateLimit(RateLimit.NONE, MonotonicClock.SYSTEM);
     private final BooleanSupplier isCancelled;
@@ -60,48 +61,34 @@ final class SlotSender implements AutoCloseable {
         up = SlotReceiverGrpc.newStub(target).receive(call);
         up.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
+        access = dispatch.keyspace().access();
     }
 
     /// Sends the current state of all keys of a slot.
     ///
     /// @throws IOException if the migration was cancelled
     void send(int slot) throws IOException, InterruptedException {
-        var keyspace = dispatch.keyspace();
-        var access = keyspace.access();
-        try {
-            access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
-            long position = 0;
-            do {
-                var stay = hold(slot);
-                try {
-                    position = access.keys().show(slot, position, pieces);
-                } finally {
-                    release(slot, stay);
-                }
-                passIfFull(limit);
-                sendEach(pieces.takePostponed(), access, limit);
-            } while (position != 0);
-        } finally {
-            access.close();
-        }
+        long position = 0;
+        do {
+            var stay = hold(slot);
+            try {
+                position = access.keys().show(slot, position, pieces);
+            } finally {
+                release(slot, stay);
+            }
+            passIfFull(limit);
+            sendEach(pieces.takePostponed(), limit);
+        } while (position != 0);
     }
 
     /// Sends keys again, which replaces the earlier copies.
     ///
     /// @throws IOException if the migration was cancelled
     void sendAgain(List<byte[]> changed) throws IOException, InterruptedException {
-        var keyspace = dispatch.keyspace();
-        var access = keyspace.access();
-        try {
-            access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
-            sendEach(changed, access, unlimited);
-        } finally {
-            access.close();
-        }
+        sendEach(changed, unlimited);
     }
 
-    private void sendEach(List<byte[]> names, Access access, RateLimit withLimit)
-            throws IOException, InterruptedException {
+    private void sendEach(List<byte[]> names, RateLimit withLimit) throws IOException, InterruptedException {
         for (var name : names) {
             var key = keyBytes.of(name);
             pieces.unlink(name);
@@ -120,6 +107,7 @@ final class SlotSender implements AutoCloseable {
     private LongCommands.Running hold(int slot) {
         var stay = dispatch.longCommands().begin(false);
         dispatch.keyspace().locks().lock(slot);
+        access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
         return stay;
     }
 
@@ -184,6 +172,7 @@ final class SlotSender implements AutoCloseable {
     public void close() {
         call.cancel();
         pieces.close();
+        access.close();
     }
 
     private static final class Call implements ClientResponseObserver<SlotData, SlotsReceived> {

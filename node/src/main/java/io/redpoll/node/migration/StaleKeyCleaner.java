@@ -3,11 +3,8 @@ package io.redpoll.node.migration;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
-import io.redpoll.node.store.Access;
-import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.bytes.HashSlot;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
@@ -38,7 +35,7 @@ public final class StaleKeyCleaner {
     /// Checks whether there are such copies, and deletes them on another thread. Called periodically.
     public void tick() {
         if (!dispatch.state().is(STOPS) && slots().findAny().isPresent() && running.compareAndSet(false, true)) {
-            Thread.ofPlatform().name("old copies").daemon().start(this::delete);
+            Thread.ofPlatform().name("old copies").daemon().start(this::deleteAll);
         }
     }
 
@@ -49,14 +46,9 @@ public final class StaleKeyCleaner {
                 .filter(slot -> slots.isMovedAway(slot) && dispatch.keyspace().size(DATABASE, slot) > 0);
     }
 
-    private void delete() {
+    private void deleteAll() {
         try {
-            var client = new InternalClient(dispatch);
-            long count = 0;
-            for (int slot : slots().toArray()) {
-                count += delete(client, slot);
-            }
-            client.reset();
+            long count = delete(slots().toArray());
             if (count > 0) {
                 LOG.log(Level.INFO, "Deleted {0} old copies of keys that have moved to other shards", new Object[] {
                     Long.toString(count)
@@ -69,35 +61,26 @@ public final class StaleKeyCleaner {
         }
     }
 
-    /// Deletes the copies in one slot. Deletes nothing if the slot belongs to this shard or is moving here.
+    /// Deletes the copies in some slots. Skips a slot that belongs to this shard or is moving here.
     ///
     /// @return how many there were
-    long delete(InternalClient client, int slot) throws InterruptedException {
+    long delete(int... slots) throws InterruptedException {
         long count = 0;
-        for (var keys = keys(dispatch.keyspace(), slot);
-                !keys.isEmpty() && delete(client, slot, keys);
-                keys = keys(dispatch.keyspace(), slot)) {
-            count += keys.size();
+        try (var client = new InternalClient(dispatch)) {
+            for (int slot : slots) {
+                for (var keys = keys(client, slot);
+                        !keys.isEmpty() && delete(client, slot, keys);
+                        keys = keys(client, slot)) {
+                    count += keys.size();
+                }
+            }
         }
         return count;
     }
 
     /// Returns some of the keys of a slot, including expired keys.
-    static List<byte[]> keys(Keyspace keyspace, int slot) {
-        var keys = new ArrayList<byte[]>();
-        if (keyspace.size(DATABASE, slot) == 0) {
-            return keys;
-        }
-        var access = keyspace.access();
-        keyspace.locks().lock(slot);
-        try {
-            access.begin(DATABASE, Access.BEFORE_ALL);
-            access.keys().keysInSlot(slot, GROUP_KEYS, (key, type) -> keys.add(key.toBytes()));
-        } finally {
-            keyspace.locks().unlock(slot);
-            access.close();
-        }
-        return keys;
+    static List<byte[]> keys(InternalClient client, int slot) {
+        return client.keysInSlot(DATABASE, slot, GROUP_KEYS);
     }
 
     /// Deletes the keys in a transaction. They are watched first, so that keys that arrive meanwhile are not deleted if

@@ -14,6 +14,9 @@ class SlotMigrationsTest {
     /// The slot of `{k}`.
     private static final int SLOT = 7629;
 
+    /// More than the pools of buffers keep after a transfer.
+    private static final int LARGE_BYTES = 64 << 20;
+
     private final TwoMasterCluster cluster = new TwoMasterCluster();
 
     SlotMigrationsTest() throws IOException {}
@@ -56,6 +59,14 @@ class SlotMigrationsTest {
         cluster.beginToMove(SLOT);
         assertEquals("+OK", cluster.atTarget.ask("ASKING"));
         assertEquals("$one", cluster.atTarget.ask("GET {k}1"));
+    }
+
+    @Test
+    void theBuffersOfATransferAreFreed() throws IOException {
+        cluster.atSource.ask("SETRANGE {k} " + (LARGE_BYTES - 1) + " x");
+        long before = PlatformDependent.usedDirectMemory();
+        migrateUntil("success");
+        Await.until("the buffers are freed", () -> PlatformDependent.usedDirectMemory() - before < LARGE_BYTES);
     }
 
     /// The keys of a slot may be larger than all free memory.

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// removes bytes. Every write throws [BufferTooLongException], before it writes, if the buffer would become longer than
 /// 2 GiB.
 public final class RespWriter {
-    private static final int INITIAL_BYTES = 4 * 1024;
+    /// The capacity of the first buffer.
+    public static final int INITIAL_BYTES = 4 * 1024;
 
     /// The most bytes of a header. A long, so that sums with it do not overflow an int.
     private static final long HEADER_MAX = 1 + Numbers.LONG_LENGTH_MAX + 2;
@@ -54,6 +55,14 @@ public final class RespWriter {
 
     public RespWriter(ByteBufAllocator allocator) {
         this.allocator = allocator;
+    }
+
+    /// Gives the writer its next buffer, so that it need not allocate one. It must have none: [#capacity()] is 0.
+    ///
+    /// @param empty a direct buffer, which the writer owns from now on
+    public void begin(ByteBuf empty) {
+        assert buffer == null : "the writer has a buffer already";
+        use(empty, 0);
     }
 
     /// Sets a check that runs before the buffer becomes large.
@@ -100,8 +109,15 @@ public final class RespWriter {
     public void clear() {
         truncate(0);
         if (limit - base > KEPT_BYTES_MAX) {
-            var large = take();
-            assert large == null : "an empty writer gives its buffer back itself";
+            release();
+        }
+    }
+
+    /// Removes everything, and frees the buffer. The writer can be used again.
+    public void release() {
+        var taken = take();
+        if (taken != null) {
+            taken.release();
         }
     }
 
@@ -487,18 +503,21 @@ public final class RespWriter {
         BufferTooLongException.check(wanted);
         int capacity = (int) Math.max(wanted, Math.min(2L * size, BufferTooLongException.BYTES_MAX));
         var old = buffer;
-        if (old == null) {
-            buffer = GrowingBuffers.allocate(allocator, Math.max(INITIAL_BYTES, capacity));
-        } else {
-            buffer = GrowingBuffers.enlarge(old.writerIndex(size), capacity);
-        }
-        var current = buffer;
-        if (current == null || !current.hasMemoryAddress()) {
+        use(
+                old == null
+                        ? GrowingBuffers.allocate(allocator, Math.max(INITIAL_BYTES, capacity))
+                        : GrowingBuffers.enlarge(old.writerIndex(size), capacity),
+                size);
+    }
+
+    private void use(ByteBuf next, int size) {
+        buffer = next;
+        if (!next.hasMemoryAddress()) {
             throw new IllegalStateException(
                     "the allocator gives no direct buffers with an address: allow Netty's Unsafe");
         }
-        base = current.memoryAddress();
+        base = next.memoryAddress();
         at = base + size;
-        limit = base + current.capacity();
+        limit = base + next.capacity();
     }
 }
