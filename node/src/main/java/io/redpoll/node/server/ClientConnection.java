@@ -68,6 +68,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// begins the next.
     private static final ThreadLocal<Requests> REQUESTS = ThreadLocal.withInitial(Requests::new);
 
+    private static final ThreadLocal<ReusedBuffer> REPLY_BUFFER =
+            ThreadLocal.withInitial(() -> new ReusedBuffer(RespWriter.INITIAL_BYTES));
+
     private final MonotonicClock time;
     private final Channel channel;
     private final ServerLimits limits;
@@ -78,6 +81,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private final ReplyGate gate;
     private final ReplyQueue replies;
     private final Requests requests = REQUESTS.get();
+    private final ReusedBuffer replyBuffer = REPLY_BUFFER.get();
 
     private @Nullable ByteBuf pending;
     private boolean lent;
@@ -240,6 +244,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         running = true;
+        if (session.reply().capacity() == 0) {
+            session.reply().begin(replyBuffer.lend(channel.alloc()));
+        }
         session.deliverMail();
         raiseLimits();
         try {
@@ -428,19 +435,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         runner.closed(session);
         session.forget();
         isGone = true;
-        dropReplies();
+        session.reply().release();
         replies.close();
         var kept = pending;
         pending = null;
         if (kept != null) {
             kept.release();
-        }
-    }
-
-    private void dropReplies() {
-        var unsent = session.reply().take();
-        if (unsent != null) {
-            unsent.release();
         }
     }
 
@@ -539,7 +539,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private void continueRequests() {
         if (isGone) {
-            dropReplies(); // a command has replied after its client had disconnected
+            session.reply().release(); // a command has replied after its client had disconnected
             return;
         }
         if (running || session.isClosing()) {

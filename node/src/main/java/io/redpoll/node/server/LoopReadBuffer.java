@@ -2,7 +2,6 @@ package io.redpoll.node.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 
 /// Lets all connections of an event loop share one read buffer: the requests of each read are run before the next read
@@ -12,6 +11,8 @@ import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 /// served.
 final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     static final int BYTES = 64 * 1024;
+
+    private static final ThreadLocal<ReusedBuffer> OF_LOOP = ThreadLocal.withInitial(() -> new ReusedBuffer(BYTES));
 
     LoopReadBuffer() {
         maxMessagesPerRead(1);
@@ -28,23 +29,8 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
 
             @Override
             public ByteBuf allocate(ByteBufAllocator allocator) {
-                return Shared.OF_LOOP.get().lend(allocator);
+                return OF_LOOP.get().lend(allocator);
             }
         };
-    }
-
-    /// The buffer of one event loop.
-    private static final class Shared {
-        static final ThreadLocal<Shared> OF_LOOP = ThreadLocal.withInitial(Shared::new);
-
-        private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
-
-        ByteBuf lend(ByteBufAllocator allocator) {
-            if (buffer.capacity() != BYTES || buffer.refCnt() > 1) {
-                buffer.release();
-                buffer = allocator.directBuffer(BYTES);
-            }
-            return buffer.clear().retain();
-        }
     }
 }

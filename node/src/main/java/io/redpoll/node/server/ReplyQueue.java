@@ -30,6 +30,7 @@ final class ReplyQueue {
     }
 
     private final Channel channel;
+    private final SocketWriter socket;
     private final Runnable sent;
     private final Queue<Reply> waiting = new ArrayDeque<>();
 
@@ -45,6 +46,7 @@ final class ReplyQueue {
     /// @param sent called after each attempt to send replies that had to wait
     ReplyQueue(Channel channel, Runnable sent) {
         this.channel = channel;
+        this.socket = new SocketWriter(channel);
         this.sent = sent;
     }
 
@@ -73,7 +75,7 @@ final class ReplyQueue {
             return;
         }
         if (condition == null && waiting.isEmpty() && !isLarge(bytes)) {
-            channel.writeAndFlush(bytes, channel.voidPromise());
+            socket.write(bytes);
             return;
         }
         waitingBytes.addAndGet(held(bytes));

@@ -1,0 +1,49 @@
+package io.redpoll.node.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.unix.Socket;
+import io.netty.channel.unix.UnixChannel;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/// Writes replies straight to the socket if nothing waits before them. That avoids the work of Netty's queue of outgoing
+/// buffers, which is used for everything else: TLS, NIO, slow clients and errors. Belongs to the event loop.
+final class SocketWriter {
+    private final Channel channel;
+
+    /// Null if all bytes must go through Netty.
+    private final @Nullable Socket socket;
+
+    /// @param channel a channel that has its TLS handler already, if it is encrypted
+    SocketWriter(Channel channel) {
+        this.channel = channel;
+        boolean isPlain = channel.pipeline().get(SslHandler.class) == null;
+        socket = isPlain && channel instanceof UnixChannel unix && unix.fd() instanceof Socket own ? own : null;
+    }
+
+    /// Sends the bytes after all earlier ones, and releases the buffer when they are sent.
+    void write(ByteBuf bytes) {
+        writeDirectly(bytes);
+        if (bytes.isReadable()) {
+            channel.writeAndFlush(bytes, channel.voidPromise());
+        } else {
+            bytes.release();
+        }
+    }
+
+    /// Consumes as many bytes as the socket accepts now.
+    private void writeDirectly(ByteBuf bytes) {
+        // The queue is null once the channel is closed. The socket's descriptor may then belong to another file.
+        var queued = channel.unsafe().outboundBuffer();
+        if (socket == null || queued == null || queued.totalPendingWriteBytes() > 0 || !bytes.hasMemoryAddress()) {
+            return;
+        }
+        try {
+            bytes.skipBytes(socket.sendAddress(bytes.memoryAddress(), bytes.readerIndex(), bytes.writerIndex()));
+        } catch (IOException reportedByNetty) {
+            // Netty's own write fails as well, and closes the connection.
+        }
+    }
+}
