@@ -12,11 +12,13 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.redpoll.proto.bytes.Slice;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /// The packages of a node, lowest first. A package may use those of earlier lines, and none of its own line.
@@ -134,6 +136,17 @@ class PackageDependenciesTest {
                 .dependOnClassesThat()
                 .haveFullyQualifiedName("sun.misc.Unsafe")
                 .check(CLASSES);
+    }
+
+    /// The memory of `Slice.of` is never freed. The tables of settings and commands are made once.
+    @Test
+    void onlyConstantsGetPermanentMemory() {
+        var others = CLASSES.get(Slice.class).getMethodCallsToSelf().stream()
+                .filter(call -> call.getName().equals("of")
+                        && !call.getOrigin().getName().equals("<clinit>"))
+                .map(call -> call.getOriginOwner().getSimpleName())
+                .collect(Collectors.toSet());
+        assertEquals(Set.of("Slice", "Setting", "CommandNames"), others);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -52,7 +53,7 @@ public final class RdbFile implements AutoCloseable {
     /// A key with its value and metadata.
     public final class Entry {
         private final int version;
-        private final Slice versionBytes;
+        private final NativeBytes footerBytes = new NativeBytes();
         private final RdbReader reader;
         private int database;
         private Slice key = new Slice();
@@ -64,7 +65,6 @@ public final class RdbFile implements AutoCloseable {
 
         private Entry(int version, RdbReader reader) {
             this.version = version;
-            this.versionBytes = Slice.of(new byte[] {(byte) version, (byte) (version >>> 8)});
             this.reader = reader;
         }
 
@@ -127,7 +127,7 @@ public final class RdbFile implements AutoCloseable {
             footer.putShort((short) version);
             long sum = Crc64.of(0, bytes.address() + typeAt, 1);
             sum = Crc64.of(sum, bytes.address() + valueAt, end - valueAt);
-            sum = Crc64.of(sum, versionBytes.address(), versionBytes.length());
+            sum = Crc64.of(sum, footerBytes.of(footer.array()).address(), Short.BYTES);
             footer.putLong(sum);
             out.write(Memory.getByte(bytes.address() + typeAt));
             var part = new byte[(int) Math.min(PART_BYTES, end - valueAt)];

@@ -11,7 +11,9 @@ import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Strings;
+import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -41,6 +43,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     private final long[] volatileKeys;
     private final AtomicIntegerArray begun;
     private final AtomicLong records = new AtomicLong();
+    private final NativeBytes textBytes = new NativeBytes();
 
     /// Used by the thread that runs the snapshot.
     private final Part walked = new Part();
@@ -152,8 +155,8 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         writer.header();
         if (base != null) {
             writer.byteOf(RdbOpcode.AUX);
-            writer.plain(Slice.of(Rewrite.MARK));
-            writer.plain(Slice.of(base.mark()));
+            writer.plain(text(Rewrite.MARK));
+            writer.plain(text(base.mark()));
         }
         aux("redis-ver", redisVersion);
         aux("redis-bits", "64");
@@ -172,8 +175,13 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     private void aux(String name, String value) {
         var writer = walked.writer;
         writer.byteOf(RdbOpcode.AUX);
-        writer.string(Slice.of(name));
-        writer.string(Slice.of(value));
+        writer.string(text(name));
+        writer.string(text(value));
+    }
+
+    /// The text in UTF-8; valid until the next call.
+    private Slice text(String text) {
+        return textBytes.of(text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override

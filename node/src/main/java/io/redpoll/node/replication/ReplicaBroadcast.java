@@ -30,23 +30,15 @@ public final class ReplicaBroadcast implements Broadcast {
         if (feeds.isEmpty()) {
             return;
         }
-        respReplicas.published(channel, message, sharded);
-        var nodes = feeds.nodes();
-        if (!nodes.isEmpty()) {
-            var publication = Publications.of(channel, message, sharded);
-            nodes.forEach(feed -> feed.say(publication));
-        }
+        passOn(Publications.of(channel, message, sharded));
     }
 
-    /// Forwards a message that was published on this node's master to this node's own replicas.
+    /// Forwards a message to this node's replicas. It was published on this node, or on its master.
     public void passOn(Publication publication) {
         if (feeds.isEmpty()) {
             return;
         }
-        respReplicas.published(
-                Slice.of(publication.getChannel().toByteArray()),
-                Slice.of(publication.getPayload().toByteArray()),
-                publication.getSharded());
+        respReplicas.published(publication);
         feeds.nodes().forEach(feed -> feed.say(publication));
     }
 }

@@ -4,8 +4,8 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.recovery.Saver;
-import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
+import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.time.MonotonicClock;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -161,16 +161,16 @@ public final class RespReplicas implements AutoCloseable {
     }
 
     /// As in Redis, published messages are part of the stream.
-    void published(Slice channel, Slice message, boolean sharded) {
+    void published(Publication publication) {
         var current = stream;
         if (current == null || current.isUnused()) {
             return;
         }
         var command = new RespWriter(ByteBufAllocator.DEFAULT);
         command.array(3);
-        command.bulk(sharded ? "SPUBLISH" : "PUBLISH");
-        command.bulk(channel);
-        command.bulk(message);
+        command.bulk(publication.getSharded() ? "SPUBLISH" : "PUBLISH");
+        command.bulk(publication.getChannel().toByteArray());
+        command.bulk(publication.getPayload().toByteArray());
         var bytes = command.take();
         if (bytes != null) {
             current.add(bytes);

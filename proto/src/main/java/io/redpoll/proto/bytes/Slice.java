@@ -30,7 +30,7 @@ public final class Slice {
     /// An empty view, which can be set later.
     public Slice() {}
 
-    /// A view of a copy of `text` in UTF-8, whose memory is freed by the garbage collector; for constants and tests.
+    /// A view of a copy of `text` in UTF-8, whose memory is never freed; for constants and tests.
     public static Slice of(String text) {
         return of(text.getBytes(StandardCharsets.UTF_8));
     }
