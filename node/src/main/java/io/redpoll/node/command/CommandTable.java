@@ -32,6 +32,9 @@ public final class CommandTable {
     /// @param newNames the new name for each declared name; an empty new name disables the command
     /// @throws IllegalArgumentException if there is no such command, or another command already has the new name
     public void rename(Map<String, String> newNames) {
+        if (newNames.isEmpty()) {
+            return;
+        }
         var known = new HashMap<String, Command>();
         commands.forEach(command -> known.put(command.name, command));
         newNames.forEach((oldName, newName) -> {
@@ -94,21 +97,22 @@ public final class CommandTable {
     }
 
     private void nest() {
+        var childrenByContainer = new HashMap<String, List<Command>>();
         for (var command : all) {
             int bar = command.name.indexOf('|');
-            if (bar >= 0 && !byFullName.containsKey(command.name.substring(0, bar))) {
-                throw new IllegalArgumentException(
-                        command.name + " has no container: declare " + command.name.substring(0, bar));
+            if (bar >= 0) {
+                childrenByContainer
+                        .computeIfAbsent(command.name.substring(0, bar), name -> new ArrayList<>())
+                        .add(command);
             }
         }
-        for (var command : commands) {
-            var children = all.stream()
-                    .filter(child -> child.name.startsWith(command.name + "|"))
-                    .toList();
-            if (!children.isEmpty()) {
-                command.hold(children);
+        childrenByContainer.forEach((name, children) -> {
+            var container = byFullName.get(name);
+            if (container == null) {
+                throw new IllegalArgumentException(children.getFirst().name + " has no container: declare " + name);
             }
-        }
+            container.hold(List.copyOf(children));
+        });
     }
 
     private void forget(Command command) {
