@@ -496,4 +496,10 @@ public final class Call implements Arguments {
         }
         return (int) value;
     }
+
+    /// Frees the buffers of this object, when no further command will use it.
+    public void release() {
+        record.release();
+        scratch.release();
+    }
 }

@@ -426,6 +426,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         if (script != null) {
             script.close();
         }
+        call.release();
+        notifier.release();
         session.reply().release();
     }
 }

@@ -106,4 +106,9 @@ final class ChangeNotifier {
     Invalidator invalidator() {
         return invalidator;
     }
+
+    /// Frees its buffers, when no further change will be reported.
+    void release() {
+        notifier.release();
+    }
 }

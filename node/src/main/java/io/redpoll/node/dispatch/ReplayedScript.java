@@ -99,6 +99,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
 
     @Override
     public void close() {
+        call.release();
         session.reply().release();
     }
 }

@@ -102,7 +102,8 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
         var out = output;
         if (out == null) {
             disk.delete(path);
-            out = new Output(disk.append(path), ByteBuffer.allocateDirect(BUFFER_BYTES));
+            // On the heap, because the memory of an old direct buffer is freed only by a full garbage collection.
+            out = new Output(disk.append(path), ByteBuffer.allocate(BUFFER_BYTES));
             output = out;
             if (!rdb) {
                 out.buffer().put(ascii(Annotation.base(offset, epochs.epoch())));

@@ -55,4 +55,9 @@ public final class Notifier {
         name.raw(suffix.address(), suffix.length());
         notifications.channels().publish(channel.point(name.address(), name.size()), message);
     }
+
+    /// Frees the buffer for the names of channels.
+    public void release() {
+        name.release();
+    }
 }

@@ -2,8 +2,10 @@ package io.redpoll.node.recovery;
 
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.store.Keyspace;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,27 +99,23 @@ public final class Reload {
     private List<Integer> write(Path file) throws IOException {
         var pieces = new ArrayList<Integer>();
         var text = new RespSnapshotEncoder();
-        var failed = new IOException[1];
         try (var out = FileChannel.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
             dispatch.keyspace().showLocked(text.ofWalk(), () -> {
-                if (text.size() >= PIECE_BYTES && failed[0] == null) {
-                    try {
-                        drain(text, out, pieces);
-                    } catch (IOException e) {
-                        failed[0] = e;
-                    }
+                if (text.size() >= PIECE_BYTES) {
+                    drain(text, out, pieces);
                 }
             });
-            if (failed[0] != null) {
-                throw failed[0];
-            }
             drain(text, out, pieces);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        } finally {
+            text.close();
         }
         return pieces;
     }
 
-    private static void drain(RespSnapshotEncoder text, FileChannel out, List<Integer> pieces) throws IOException {
+    private static void drain(RespSnapshotEncoder text, FileChannel out, List<Integer> pieces) {
         for (var piece = text.take(); piece != null; piece = text.take()) {
             try {
                 var bytes = piece.nioBuffer();
@@ -125,6 +123,8 @@ public final class Reload {
                 while (bytes.hasRemaining()) {
                     out.write(bytes);
                 }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             } finally {
                 piece.release();
             }
@@ -133,21 +133,30 @@ public final class Reload {
 
     private void read(Path file, List<Integer> pieces) throws IOException {
         var loaded = recovery.newKeyspace();
+        try {
+            apply(file, pieces, loaded);
+            dispatch.keyspace().swapWithLocked(loaded);
+        } finally {
+            loaded.close();
+        }
+    }
+
+    private void apply(Path file, List<Integer> pieces, Keyspace loaded) throws IOException {
         try (var in = FileChannel.open(file);
                 var applier = new Applier(dispatch, loaded)) {
             for (int length : pieces) {
-                var bytes = ByteBuffer.allocateDirect(length);
-                while (bytes.hasRemaining()) {
-                    if (in.read(bytes) < 0) {
-                        throw new IOException(file + " is shorter than what was written");
+                try (var arena = Arena.ofConfined()) {
+                    var piece = arena.allocate(length);
+                    var bytes = piece.asByteBuffer();
+                    while (bytes.hasRemaining()) {
+                        if (in.read(bytes) < 0) {
+                            throw new IOException(file + " is shorter than what was written");
+                        }
                     }
+                    applier.applyEach(piece.address(), length);
                 }
-                applier.applyEach(
-                        java.lang.foreign.MemorySegment.ofBuffer(bytes.flip()).address(), length);
             }
         }
-        dispatch.keyspace().swapWithLocked(loaded);
-        loaded.close();
     }
 
     private boolean hasRoomForCopy() {

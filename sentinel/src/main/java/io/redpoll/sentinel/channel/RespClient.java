@@ -39,14 +39,15 @@ public final class RespClient implements AutoCloseable {
 
     /// Logs in, if a password is given. If it is wrong, the next command fails.
     public RespClient authenticate(String user, String password) throws IOException {
-        if (!password.isEmpty()) {
-            if (user.isEmpty()) {
-                ask("AUTH", password);
-            } else {
-                ask("AUTH", user, password);
+        try {
+            if (!password.isEmpty()) {
+                ask(user.isEmpty() ? new String[] {"AUTH", password} : new String[] {"AUTH", user, password});
             }
+            return this;
+        } catch (IOException e) {
+            close(); // the caller does not get this client
+            throw e;
         }
-        return this;
     }
 
     /// The reply as text: a simple string, number or error with its type character; the content of a bulk string; or
