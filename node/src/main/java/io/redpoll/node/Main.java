@@ -14,6 +14,7 @@ import io.redpoll.node.metrics.RedisLogFormatter;
 import io.redpoll.node.server.Version;
 import io.redpoll.proto.net.DnsCacheSettings;
 import io.redpoll.proto.process.Daemon;
+import io.redpoll.proto.process.HeapCleaner;
 import io.redpoll.proto.process.ServiceManager;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -110,6 +111,7 @@ public final class Main {
         }
         node.start();
         role.set(node::role);
+        HeapCleaner.start();
         systemd.ready("Ready to accept connections");
     }
 

@@ -11,6 +11,7 @@ import io.redpoll.proto.net.DnsCacheSettings;
 import io.redpoll.proto.net.LoopWatch;
 import io.redpoll.proto.net.PortBinder;
 import io.redpoll.proto.process.Daemon;
+import io.redpoll.proto.process.HeapCleaner;
 import io.redpoll.proto.process.LogFile;
 import io.redpoll.proto.process.ServiceManager;
 import io.redpoll.proto.rpc.ReleaseRequest;
@@ -270,6 +271,7 @@ public final class Sentinel implements AutoCloseable {
         var sentinel = new SentinelProcess(config, log, loops);
         sentinel.start();
         systemd.ready("Running");
+        HeapCleaner.start();
         if (!config.pidFile().isEmpty()) {
             writePid(Path.of(config.pidFile()), log);
         }

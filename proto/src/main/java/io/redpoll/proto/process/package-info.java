@@ -1,4 +1,4 @@
-/// The process on its machine: running in the background, under systemd, and with a log file that may be moved.
+/// The process on its machine: running in the background or under systemd, its log file, and the size of its heap.
 @NullMarked
 package io.redpoll.proto.process;
 
