@@ -378,7 +378,7 @@ public final class SlotMigrations implements AutoCloseable {
                 begun.getMap(),
                 transfer,
                 limit,
-                () -> migration.state().isOver())) {
+                () -> migration.state().isOver() || hasFailedOver(migration))) {
             for (int slot = some.nextSetBit(0); slot >= 0; slot = some.nextSetBit(slot + 1)) {
                 changes.include(slot);
                 sender.send(slot);
@@ -402,13 +402,23 @@ public final class SlotMigrations implements AutoCloseable {
                     ? "too many keys were changed meanwhile, or the database was emptied"
                     : commit(transfer, own.getEpoch(), targetEpoch);
         } catch (IOException failed) {
-            return String.valueOf(failed.getMessage());
+            return hasFailedOver(migration)
+                    ? "one of the shards has another master"
+                    : String.valueOf(failed.getMessage());
         } finally {
             dispatch.endNoting();
             dispatch.state().freeze(List.of());
             dispatch.pauses().end(ServingState.SLOTS_FROZEN);
             longestHoldNs = Math.max(longestHoldNs, System.nanoTime() - heldSinceNs);
         }
+    }
+
+    /// Whether the source or the target is not a master any more. The transfer cannot be committed then, so clients
+    /// must not wait for the answer of a target that hangs.
+    private boolean hasFailedOver(SlotMigration migration) {
+        var slots = dispatch.state().slots();
+        var receiver = slots.shardOfNode(migration.target);
+        return !slots.isMaster() || receiver == null || !receiver.getMaster().equals(migration.target);
     }
 
     /// Holds back commands on the slots. When this returns, no such command is in progress.

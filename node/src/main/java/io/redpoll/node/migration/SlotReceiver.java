@@ -7,6 +7,7 @@ import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.DeleteCopiesReply;
@@ -15,6 +16,9 @@ import io.redpoll.proto.rpc.SlotData;
 import io.redpoll.proto.rpc.SlotReceiverGrpc;
 import io.redpoll.proto.rpc.SlotTransfer;
 import io.redpoll.proto.rpc.SlotsReceived;
+import java.util.BitSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -27,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// the sentinels have made this shard the owner. If they do not, [StaleKeyCleaner] deletes them.
 ///
 /// The source deletes its copy after this node has confirmed the keys. So if this shard has replicas, one of
-/// them must have the keys before the confirmation.
+/// them must have the keys before the confirmation. Otherwise they must be in the append-only file, if there is one.
 public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     static final int DATABASE = 0;
 
@@ -36,6 +40,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
     private static final long LOOK_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
+    private static final String OVER = "the transfer is over";
     private static final String NOT_SAFE =
             "the shard that gets the slot has no connected replica, or its replicas or its disk are too"
                     + " slow. CLUSTER FORGET removes a replica that will not come back";
@@ -44,6 +49,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private final StaleKeyCleaner copies;
     private final Consumer<ClusterMap> maps;
     private final LongPredicate isSafe;
+
+    /// The calls that are processing a message at the moment.
+    private final Set<Receiving> busy = ConcurrentHashMap.newKeySet();
 
     /// @param maps applies a cluster map from the source; returns when it is in use
     /// @param isSafe whether the journal up to a position would survive the loss of this node
@@ -76,6 +84,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     public @Nullable String deleteCopies(int slot) {
         var state = dispatch.state();
         long leadership = state.leadership();
+        var wanted = new BitSet();
+        wanted.set(slot);
+        awaitEarlierTransfers(wanted, state.slots().version());
         try {
             if (dispatch.keyspace().size(DATABASE, slot) > 0) {
                 var client = new InternalClient(dispatch);
@@ -96,13 +107,27 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 : null;
     }
 
+    /// Waits until no earlier transfer changes keys in these slots. A transfer notices only between two messages that
+    /// it is over, and one message may take long: it has a large value, or writes are paused.
+    ///
+    /// @param version transfers that began before this version of the cluster map are waited for
+    private void awaitEarlierTransfers(BitSet slots, long version) {
+        while (busy.stream().anyMatch(other -> other.isBefore(slots, version))) {
+            LockSupport.parkNanos(LOOK_NS);
+        }
+    }
+
     private final class Receiving implements StreamObserver<SlotData> {
         private final StreamObserver<SlotsReceived> reply;
 
         /// Null before the first message, and when the call is over.
         private @Nullable InternalClient client;
 
-        private long began;
+        /// The version of the cluster map in which the transfer began.
+        private volatile long began;
+
+        /// The slots of the transfer; empty until they are known.
+        private volatile BitSet arriving = new BitSet();
 
         /// This node's `ServingState.leadership()` when the transfer began. If that value changes, some received keys
         /// may have been lost.
@@ -117,6 +142,19 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         @Override
         public void onNext(SlotData data) {
+            busy.add(this);
+            try {
+                process(data);
+            } finally {
+                busy.remove(this);
+            }
+        }
+
+        boolean isBefore(BitSet slots, long version) {
+            return arriving.intersects(slots) && began < version;
+        }
+
+        private void process(SlotData data) {
             if (data.hasMap()) {
                 maps.accept(data.getMap());
                 client = new InternalClient(dispatch);
@@ -144,7 +182,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// The reason why received keys may have been lost, so that the copy must start again; empty if none were lost.
         private String loss(SlotMap slots) {
             if (transfer(slots, began) == null) {
-                return "the transfer is over"; // the source was suspended, or a shard has another master
+                return OVER; // the source was suspended, or a shard has another master
             }
             if (dispatch.state().leadership() != leadership) {
                 return "this node does not lead the target shard any more";
@@ -174,11 +212,13 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (transfer == null) {
                 return "this node does not lead the target shard";
             }
-            var refusal = "";
-            for (var range : transfer.getSlotsList()) {
-                for (int slot = range.getFirst(); slot <= range.getLast() && refusal.isEmpty(); slot++) {
-                    refusal = empty(writer, slot);
-                }
+            var slots = SlotRanges.of(transfer.getSlotsList());
+            arriving = slots;
+            awaitEarlierTransfers(slots, began);
+            // From now on, a later transfer waits for this one. But such a transfer may have begun already.
+            var refusal = transfer(dispatch.state().slots(), began) == null ? OVER : "";
+            for (int slot = slots.nextSetBit(0); slot >= 0 && refusal.isEmpty(); slot = slots.nextSetBit(slot + 1)) {
+                refusal = empty(writer, slot);
             }
             // Check durability now as well as at the end, so that a long copy is not made in vain.
             return refusal.isEmpty() && !isSafeSoon(writer.writtenPosition()) ? NOT_SAFE : refusal;

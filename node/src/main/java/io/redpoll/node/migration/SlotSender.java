@@ -31,6 +31,9 @@ final class SlotSender implements AutoCloseable {
     private static final int MESSAGE_BYTES_MAX = 1 << 20;
     private static final long LOOK_NS = TimeUnit.MICROSECONDS.toNanos(100);
 
+    /// How often to check for cancellation while waiting for an answer.
+    private static final long CANCEL_CHECK_MS = 10;
+
     private final DispatchContext dispatch;
     private final RateLimit limit;
     private final RateLimit unlimited = new RateLimit(RateLimit.NONE, MonotonicClock.SYSTEM);
@@ -46,7 +49,7 @@ final class SlotSender implements AutoCloseable {
     /// @param map a cluster map that contains the transfer
     /// @param limit the rate limit for [#send(int)]. Changes that clients make meanwhile are sent as fast as
     ///     possible, because the transfer might never catch up otherwise
-    /// @param isCancelled whether the migration was cancelled
+    /// @param isCancelled whether the transfer must end. This also ends a wait for a target that does not answer
     SlotSender(
             DispatchContext dispatch,
             ManagedChannel target,
@@ -132,13 +135,17 @@ final class SlotSender implements AutoCloseable {
         if (pieces.isFull()) {
             pass(withLimit);
         }
+        requireNotCancelled();
+    }
+
+    private void requireNotCancelled() throws IOException {
         if (isCancelled.getAsBoolean()) {
             throw new IOException("cancelled");
         }
     }
 
     /// Sends all pieces, as fast as the target accepts them.
-    private void pass(RateLimit withLimit) throws InterruptedException {
+    private void pass(RateLimit withLimit) throws IOException, InterruptedException {
         for (var piece = pieces.take(); piece != null; piece = pieces.take()) {
             try {
                 pass(piece, withLimit);
@@ -148,7 +155,7 @@ final class SlotSender implements AutoCloseable {
         }
     }
 
-    private void pass(ByteBuf piece, RateLimit withLimit) throws InterruptedException {
+    private void pass(ByteBuf piece, RateLimit withLimit) throws IOException, InterruptedException {
         int size = piece.readableBytes();
         for (int at = 0, length; at < size && !call.isOver; at += length) {
             length = Math.min(MESSAGE_BYTES_MAX, size - at);
@@ -157,6 +164,7 @@ final class SlotSender implements AutoCloseable {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
+                requireNotCancelled();
                 LockSupport.parkNanos(LOOK_NS);
             }
             var bytes = new byte[length];
@@ -170,13 +178,19 @@ final class SlotSender implements AutoCloseable {
 
     /// Waits until the target and a replica of it have all that was sent.
     ///
-    /// @throws IOException if the target cannot be reached, stops answering, or refuses the keys
+    /// @throws IOException if the target cannot be reached, stops answering or refuses the keys, or if the
+    ///     migration was cancelled
     SlotsReceived confirm() throws IOException, InterruptedException {
         pass(unlimited);
         if (!call.isOver) {
             up.onNext(SlotData.newBuilder().setConfirm(true).build());
         }
-        return call.next();
+        var received = call.next();
+        while (received == null) {
+            requireNotCancelled();
+            received = call.next();
+        }
+        return received;
     }
 
     /// Ends the call if it is not over.
@@ -204,8 +218,13 @@ final class SlotSender implements AutoCloseable {
             return stream != null && stream.isReady();
         }
 
+        /// The next answer; null if it does not arrive within [#CANCEL_CHECK_MS].
+        @Nullable
         SlotsReceived next() throws IOException, InterruptedException {
-            var answer = answers.take();
+            var answer = answers.poll(CANCEL_CHECK_MS, TimeUnit.MILLISECONDS);
+            if (answer == null) {
+                return null;
+            }
             if (answer.received == null) {
                 throw new IOException(answer.problem);
             }

@@ -469,11 +469,16 @@ public final class ShardMember implements AutoCloseable {
         return identity.shardId();
     }
 
-    /// Whether the journal up to a position would survive the loss of this node: it is as durable here as configured
-    /// and, if the cluster map lists replicas, one of them has it.
+    /// Whether the journal up to a position would survive a crash of this node: it is as durable here as
+    /// configured, and a replica has it. If the cluster map lists no replicas, the append-only file must have it,
+    /// if there is one.
     public boolean isSafe(long position) {
         var replicas = data.state().slots().replicas();
-        return gate.isSafe(position) && (replicas.isEmpty() || feeds.isAnyNodeAt(position, replicas::contains));
+        var file = data.journal().file();
+        return gate.isSafe(position)
+                && (replicas.isEmpty()
+                        ? !file.hasFile() || position <= file.written()
+                        : feeds.isAnyNodeAt(position, replicas::contains));
     }
 
     /// Number of replicas that have all data and have answered recently.

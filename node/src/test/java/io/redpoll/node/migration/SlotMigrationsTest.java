@@ -58,6 +58,23 @@ class SlotMigrationsTest {
         assertEquals("$one", cluster.atTarget.ask("GET {k}1"));
     }
 
+    /// Commands on the slots may be held back during this wait.
+    @Test
+    void theSourceStopsWaitingForATargetThatWasReplaced() throws IOException {
+        migrateUntil("success"); // with its first slot, the target gets the functions
+        cluster.atSource.ask("SET foo v");
+        assertEquals("+OK", cluster.atTarget.ask("CLIENT PAUSE 600000 WRITE"));
+        assertEquals(
+                "+OK", cluster.atSource.ask("CLUSTER MIGRATESLOTS SLOTSRANGE 12182 12182 NODE " + cluster.targetId));
+        Await.until("the transfer has begun", cluster::hasTransfer);
+        cluster.replaceTarget();
+        Await.until(
+                "the attempt has failed",
+                () -> cluster.atSource.ask("CLUSTER MIGRATION STATUS ALL").matches(".*retries, :[1-9].*"));
+        assertEquals("$v", cluster.atSource.ask("GET foo"));
+        assertEquals("+OK", cluster.atTarget.ask("CLIENT UNPAUSE"));
+    }
+
     /// The keys of a slot may be larger than all free memory.
     @Test
     void migrationBuffersAreBounded() throws IOException {

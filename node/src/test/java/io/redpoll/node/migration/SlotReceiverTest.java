@@ -1,20 +1,26 @@
 package io.redpoll.node.migration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.server.StallingDisk;
 import io.redpoll.proto.net.PortOffsets;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.SlotData;
 import io.redpoll.proto.rpc.SlotReceiverGrpc;
 import io.redpoll.proto.rpc.SlotsReceived;
 import io.redpoll.proto.tls.PeerSecurity;
+import io.redpoll.testing.Await;
+import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -49,24 +55,85 @@ class SlotReceiverTest {
     void noKeysAreConfirmedThatAClientHasDeletedMeanwhile(String command, String reply, String refusal)
             throws Exception {
         try (var cluster = new TwoMasterCluster()) {
-            var channel = new PeerSecurity("")
-                    .channel("127.0.0.1", cluster.target.port() + PortOffsets.NODE_RPC)
-                    .build();
+            var channel = channelToTarget(cluster);
             var answers = new LinkedBlockingQueue<SlotsReceived>();
-            var source = SlotReceiverGrpc.newStub(channel).receive(into(answers));
-            var map = cluster.beginTransfer(SLOT);
-            source.onNext(
-                    SlotData.newBuilder().setMap(map).setBegan(map.getVersion()).build());
-            source.onNext(SlotData.newBuilder()
-                    .setCommands(ByteString.copyFromUtf8("*3\r\n$3\r\nSET\r\n$3\r\n{k}\r\n$1\r\nv\r\n"))
-                    .setConfirm(true)
-                    .build());
+            var source = begin(cluster, channel, answers);
+            source.onNext(commands("SET {k} v"));
             assertEquals("", refusal(answers));
             assertEquals(reply.formatted(cluster.source.port()), cluster.atTarget.ask(command));
             source.onNext(SlotData.newBuilder().setConfirm(true).build());
             assertEquals(refusal, refusal(answers));
             channel.shutdownNow();
         }
+    }
+
+    /// The source has failed, and its successor sends the slot again while the target still has commands of the first
+    /// attempt to run.
+    @Test
+    void commandsOfAnInterruptedTransferDoNotChangeTheNextCopy() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            assertEquals("+OK", cluster.atTarget.ask("CLIENT PAUSE 600000 WRITE"));
+            begin(cluster, channel, new LinkedBlockingQueue<>()).onNext(commands("LLEN {k}", "RPUSH {k} old"));
+            Await.info(cluster.atTarget, "stats", "keyspace_misses:1");
+
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            begin(cluster, channel, answers).onNext(commands("RPUSH {k} new"));
+            cluster.awaitMap();
+            assertEquals("+OK", cluster.atTarget.ask("CLIENT UNPAUSE"));
+            assertEquals("", refusal(answers));
+            assertEquals("+OK", cluster.atTarget.ask("ASKING"));
+            assertEquals(":1", cluster.atTarget.ask("LLEN {k}"));
+            channel.shutdownNow();
+        }
+    }
+
+    /// If the target crashed after such a confirmation, no node would have the keys.
+    @Test
+    void aTargetWithoutReplicasDoesNotConfirmKeysThatAreNotInItsFile(@TempDir Path directory) throws Exception {
+        var disk = new StallingDisk();
+        try (var cluster = new TwoMasterCluster(directives -> disk.node(directory, directives));
+                disk) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            disk.stall("write");
+            begin(cluster, channel, answers).onNext(commands("SET {k} v"));
+            var refusal = refusal(answers);
+            assertTrue(refusal.contains("its disk are too slow"), refusal);
+            channel.shutdownNow();
+        }
+    }
+
+    private static ManagedChannel channelToTarget(TwoMasterCluster cluster) {
+        return new PeerSecurity("")
+                .channel("127.0.0.1", cluster.target.port() + PortOffsets.NODE_RPC)
+                .build();
+    }
+
+    /// Begins a transfer of the slot, as a source does.
+    private static StreamObserver<SlotData> begin(
+            TwoMasterCluster cluster, ManagedChannel channel, BlockingQueue<SlotsReceived> answers) {
+        var source = SlotReceiverGrpc.newStub(channel).receive(into(answers));
+        var map = cluster.beginTransfer(SLOT);
+        source.onNext(
+                SlotData.newBuilder().setMap(map).setBegan(map.getVersion()).build());
+        return source;
+    }
+
+    /// A message with commands, which the target must confirm.
+    private static SlotData commands(String... lines) {
+        var text = new StringBuilder();
+        for (var line : lines) {
+            var words = line.split(" ", -1);
+            text.append("*" + words.length + "\r\n");
+            for (var word : words) {
+                text.append("$" + word.length() + "\r\n" + word + "\r\n");
+            }
+        }
+        return SlotData.newBuilder()
+                .setCommands(ByteString.copyFromUtf8(text.toString()))
+                .setConfirm(true)
+                .build();
     }
 
     private static String refusal(BlockingQueue<SlotsReceived> answers) throws InterruptedException {

@@ -42,12 +42,22 @@ final class TwoMasterCluster implements AutoCloseable {
     /// transfer and would cancel it.
     private volatile boolean isTransferOfTest;
 
+    /// Starts a node with these directives.
+    interface NodeStarter {
+        Node start(String... directives) throws IOException;
+    }
+
     TwoMasterCluster() throws IOException {
+        this(TestServers::start);
+    }
+
+    TwoMasterCluster(NodeStarter targetStarter) throws IOException {
         int sentinel = Ports.take(1);
         control = new FakeControl(sentinel + PortOffsets.SENTINEL_RPC);
         control.onProposal(this::answer);
-        source = start(sentinel);
-        target = start(sentinel);
+        String[] directives = {"--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + sentinel};
+        source = TestServers.start(directives);
+        target = targetStarter.start(directives);
         atSource = new RespClient(source.port());
         atTarget = new RespClient(target.port());
         sourceId = atSource.ask("CLUSTER MYID").substring(1);
@@ -59,10 +69,6 @@ final class TwoMasterCluster implements AutoCloseable {
                 .addShards(shard(targetId)));
         call(source, ShardCalls::lead);
         call(target, ShardCalls::lead);
-    }
-
-    private static Node start(int sentinel) {
-        return TestServers.start("--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + sentinel);
     }
 
     private static NodeEntry.Builder entry(Node node, String id) {
@@ -116,6 +122,19 @@ final class TwoMasterCluster implements AutoCloseable {
                         .addSlots(SlotRange.newBuilder().setFirst(slot).setLast(slot))
                         .build(),
                 next));
+    }
+
+    /// Tells only the source that the target's shard has another master, as after a failover of a target that hangs.
+    synchronized void replaceTarget() {
+        var next = map.toBuilder().setVersion(map.getVersion() + 1);
+        next.getShardsBuilder(TARGET).setEpoch(2).setMaster("successor").addReplicas(targetId);
+        map = next.build();
+        call(source, ShardCalls::use);
+    }
+
+    /// Whether the source has begun a transfer.
+    boolean hasTransfer() {
+        return map.getTransfersCount() > 0;
     }
 
     /// Returns when both nodes use the newest map.

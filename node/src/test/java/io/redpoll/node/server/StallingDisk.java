@@ -13,7 +13,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 
 /// The machine's disk, on which some operations on the increments of the append-only file can be blocked for a while.
-final class StallingDisk implements AutoCloseable {
+public final class StallingDisk implements AutoCloseable {
     private final Disk system = Disk.system();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -21,14 +21,14 @@ final class StallingDisk implements AutoCloseable {
     private int waiting;
 
     /// A node with an append-only file on this disk.
-    Node node(Path directory, String... directives) throws IOException {
+    public Node node(Path directory, String... directives) throws IOException {
         var all = Stream.concat(
                 Stream.of("--bind", "127.0.0.1", "--save", "", "--appendonly", "yes"), Stream.of(directives));
         return TestServers.start(disk(), directory, error -> {}, all.toArray(String[]::new));
     }
 
     /// Makes calls of these [Disk.DiskFile] methods block. Without arguments, unblocks all operations.
-    void stall(String... methods) {
+    public void stall(String... methods) {
         lock.lock();
         try {
             stalled = Set.of(methods);
