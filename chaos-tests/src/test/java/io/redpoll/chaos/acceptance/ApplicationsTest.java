@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ServersOfATest.class)
 @Tag("slow")
 class ApplicationsTest {
-    private static final Path DIRECTORY = Programs.home().resolve("chaos-tests/src/test/applications");
+    static final Path DIRECTORY = Programs.home().resolve("chaos-tests/src/test/applications");
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     @Test
@@ -57,8 +57,12 @@ class ApplicationsTest {
 
     @Test
     void queuesOfBullMq(LocalServers servers) throws Exception {
-        assumeTrue(Programs.isInstalled("node") && Files.isDirectory(DIRECTORY.resolve("node_modules/bullmq")));
+        assumeTrue(hasNodePackage("bullmq"));
         run("node", "queues.mjs", servers.startNode());
+    }
+
+    static boolean hasNodePackage(String name) {
+        return Programs.isInstalled("node") && Files.isDirectory(DIRECTORY.resolve("node_modules/" + name));
     }
 
     private static void python(String program, String needs, ClusterServer... nodes) {

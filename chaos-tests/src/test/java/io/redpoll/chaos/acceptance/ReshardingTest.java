@@ -29,7 +29,8 @@ import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClusterClient;
 
-/// A cluster grows and shrinks while clients write and read.
+/// A cluster grows and shrinks while clients write and read: [Load] counts exactly, and [DefaultClients] are the
+/// popular libraries as applications use them.
 @Tag("slow")
 class ReshardingTest {
     private static final Duration STEP = Duration.ofMinutes(4);
@@ -82,9 +83,14 @@ class ReshardingTest {
             try {
                 cluster.start();
                 var entrance = cluster.nodes().getFirst();
-                try (var load = new Load(entrance)) {
+                long written;
+                try (var load = new Load(entrance);
+                        var clients = new DefaultClients(entrance)) {
+                    clients.start();
                     change.apply(cluster, entrance);
+                    clients.stop();
                     load.stop();
+                    written = CLIENTS * KEYS + clients.keys();
                 }
                 Await.met(STEP, () -> {
                     long keys = 0;
@@ -92,7 +98,7 @@ class ReshardingTest {
                         keys += assertInstanceOf(Long.class, Wire.ask(master, "DBSIZE"));
                     }
                     // Copies on the former owners are deleted in the background.
-                    return keys == CLIENTS * KEYS ? null : keys + " keys instead of " + CLIENTS * KEYS;
+                    return keys == written ? null : keys + " keys instead of " + written;
                 });
             } catch (Exception | AssertionError e) {
                 cluster.failed();
@@ -228,7 +234,7 @@ class ReshardingTest {
             }
         }
 
-        /// Does not use Jedis, because Jedis retries a command after a timeout, and a repeated INCR would count twice.
+        /// The timeout is long, because Jedis retries a command after a timeout, and a repeated INCR would count twice.
         private static RedisClusterClient client(ClusterServer entrance) {
             return RedisClusterClient.builder()
                     .nodes(Set.of(new HostAndPort(entrance.host(), entrance.port())))
