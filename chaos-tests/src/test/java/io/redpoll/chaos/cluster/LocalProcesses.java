@@ -128,6 +128,17 @@ public final class LocalProcesses implements ClusterUnderTest {
         servers.server(member).resume();
     }
 
+    /// Allows [#breakpoint(ClusterServer, Breakpoint.Place)] in all servers. Must be called before they start.
+    public void allowBreakpoints() {
+        Stream.concat(nodes().stream(), sentinels().stream())
+                .forEach(member -> servers.server(member).allowBreakpoints());
+    }
+
+    /// Sets a breakpoint in a running server.
+    public Breakpoint breakpoint(ClusterServer member, Breakpoint.Place place) {
+        return new Breakpoint(servers.server(member).debuggerPort(), place);
+    }
+
     @Override
     public int terminate(ClusterServer member, Duration within) throws InterruptedException {
         return servers.server(member).terminate(within);

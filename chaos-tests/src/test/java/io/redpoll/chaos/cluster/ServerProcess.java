@@ -1,6 +1,7 @@
 package io.redpoll.chaos.cluster;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ public final class ServerProcess implements AutoCloseable {
     private final Path directory;
     private final Path log;
     private @Nullable Process process;
+    private int debuggerPort;
 
     /// @param command the command line, which runs in `directory`; its output is written to `NAME.log`
     public ServerProcess(ClusterServer member, Path directory, List<String> command) {
@@ -33,12 +35,24 @@ public final class ServerProcess implements AutoCloseable {
         return member;
     }
 
+    /// Lets the server accept a debugger from its next start on.
+    synchronized void allowBreakpoints() {
+        debuggerPort = Ports.take(1);
+    }
+
+    synchronized int debuggerPort() {
+        return debuggerPort;
+    }
+
     public synchronized void start() throws IOException {
         if (isAlive()) {
             throw new IllegalStateException(member + " runs already");
         }
-        process = Programs.builder(command)
-                .directory(directory.toFile())
+        var builder = Programs.builder(command);
+        if (debuggerPort != 0) {
+            builder.environment().put("JDK_JAVA_OPTIONS", Breakpoint.jvmOption(debuggerPort));
+        }
+        process = builder.directory(directory.toFile())
                 .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();

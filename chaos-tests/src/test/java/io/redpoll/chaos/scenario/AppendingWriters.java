@@ -16,8 +16,10 @@ import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.ConnectionPoolConfig;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Protocol;
 import redis.clients.jedis.RedisClusterClient;
+import redis.clients.jedis.exceptions.JedisAskDataException;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.util.JedisClusterCRC16;
@@ -96,6 +98,11 @@ final class AppendingWriters implements AutoCloseable {
         try {
             client.append(list, element + SEPARATOR);
         } catch (JedisException failed) {
+            for (var cause : failed.getSuppressed()) {
+                if (cause instanceof JedisAskDataException ask) {
+                    return appendAsking(ask.getTargetNode(), list, element);
+                }
+            }
             return isRefusal(failed) ? Outcome.REFUSED : Outcome.UNKNOWN;
         }
         try (var connection = client.getConnectionFromSlot(JedisClusterCRC16.getSlot(list))) {
@@ -104,6 +111,19 @@ final class AppendingWriters implements AutoCloseable {
             return (long) replicas >= 1 ? Outcome.REPLICATED : Outcome.ACKNOWLEDGED;
         } catch (JedisException failed) {
             return Outcome.ACKNOWLEDGED;
+        }
+    }
+
+    /// Follows an ASK redirection, which a client that makes only one attempt does not do by itself.
+    private static Outcome appendAsking(HostAndPort target, String list, String element) {
+        var outcome = Outcome.UNKNOWN;
+        try (var node = new Jedis(target)) {
+            node.asking();
+            node.append(list, element + SEPARATOR);
+            outcome = Outcome.ACKNOWLEDGED;
+            return node.waitReplicas(1, REPLICATION_MS_MAX) >= 1 ? Outcome.REPLICATED : outcome;
+        } catch (JedisException failed) {
+            return outcome == Outcome.UNKNOWN && isRefusal(failed) ? Outcome.REFUSED : outcome;
         }
     }
 

@@ -1,129 +1,258 @@
 package io.redpoll.chaos.scenario;
 
+import static io.redpoll.chaos.scenario.MigratingShards.PATIENCE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.redpoll.chaos.cluster.Breakpoint;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalProcesses;
-import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.cluster.SlotRanges;
+import io.redpoll.chaos.history.AppendChecker;
+import io.redpoll.chaos.history.AppendHistory;
+import io.redpoll.chaos.history.Outcome;
+import io.redpoll.chaos.scenario.MigratingShards.Move;
+import io.redpoll.chaos.scenario.MigrationStep.Party;
 import io.redpoll.testing.Await;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/// A process is killed while slots are moving from one shard to another.
+/// The source, the target or the sentinels' leader is killed or suspended while slots move and clients write.
+/// Afterwards each slot has one owner, each key exists once, and no write is lost or doubled.
+///
+/// All cases use one cluster. `docs/resharding.md` has the commands for long runs.
 @Tag("slow")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InterruptedMigrationsTest {
-    /// For a long run: `-Dmigration.rounds=50`.
-    private static final int ROUNDS = Integer.getInteger("migration.rounds", 3);
+    /// How many cases with a fault at a [MigrationStep] are run, chosen at random.
+    private static final int CASES = Integer.getInteger("migration.cases", 3);
 
-    private static final int KEYS = 5_000;
-    private static final int SLOTS = 3_000;
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final long KILLED_WITHIN_NS = TimeUnit.MILLISECONDS.toNanos(300);
+    /// A regular expression that selects among these cases, such as `FROZEN TARGET .*`.
+    private static final String ONLY = System.getProperty("migration.only", ".*");
 
+    /// How many cases with a fault at a random time are run.
+    private static final int ROUNDS = Integer.getInteger("migration.rounds", 1);
+
+    private static final long SEED = Long.getLong("migration.seed", System.nanoTime());
+
+    /// In strict mode, no acknowledged write may be lost. Otherwise, no write that WAIT has confirmed.
+    private static final boolean IS_STRICT = Boolean.getBoolean("migration.strict");
+
+    private static final int WRITERS = 2;
+
+    /// Enough that the writers use all their lists.
+    private static final int WRITES = 40;
+
+    /// About as long as a migration takes.
+    private static final int DELAY_MS_MAX = 300;
+
+    enum Fault {
+        /// SIGKILL, and a restart at once.
+        RESTART,
+        /// SIGKILL, and a restart when another process has taken over.
+        KILL,
+        /// SIGSTOP, and SIGCONT when another process has taken over.
+        STOP
+    }
+
+    /// A fault at a step, or after a delay if the step is null.
+    record Case(@Nullable MigrationStep step, int delayMs, Party victim, Fault fault) {
+        @Override
+        public String toString() {
+            return (step == null ? delayMs + " ms" : step) + " " + victim + " " + fault;
+        }
+    }
+
+    private final LocalProcesses cluster = IS_STRICT
+            ? new LocalProcesses("migrations", 2, 2, "--replication-mode", "strict")
+            : new LocalProcesses("migrations", 2);
+    private final MigratingShards shards = new MigratingShards(cluster);
+
+    InterruptedMigrationsTest() throws IOException {}
+
+    @BeforeAll
+    void start() throws IOException {
+        System.out.println("-Dmigration.seed=" + SEED);
+        cluster.allowBreakpoints();
+        try {
+            cluster.start();
+            shards.fill();
+        } catch (IOException | AssertionError e) {
+            cluster.failed();
+            throw e;
+        }
+    }
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    /// Also covers the steps that this run has not chosen.
     @Test
-    void eachKeyIsAtOnePlaceWhoeverIsKilled() throws Exception {
-        long seed = System.nanoTime();
-        System.out.println("seed " + seed);
-        var random = new Random(seed);
-        try (var cluster = new LocalProcesses("migrations", 2)) {
+    void theMethodOfEachStepExists() {
+        Stream.of(MigrationStep.values()).forEach(MigrationStep::place);
+    }
+
+    static Stream<Case> cases() {
+        var random = new Random(SEED);
+        var matrix = new ArrayList<Case>();
+        for (var step : MigrationStep.values()) {
+            for (var victim : Party.values()) {
+                Stream.of(Fault.values()).forEach(fault -> matrix.add(new Case(step, 0, victim, fault)));
+            }
+        }
+        Collections.shuffle(matrix, random);
+        var chosen = matrix.stream().filter(each -> each.toString().matches(ONLY));
+        var timed = Stream.generate(() ->
+                new Case(null, random.nextInt(DELAY_MS_MAX), any(Party.values(), random), any(Fault.values(), random)));
+        return Stream.concat(chosen.limit(CASES), timed.limit(ROUNDS));
+    }
+
+    private static <T> T any(T[] values, Random random) {
+        return values[random.nextInt(values.length)];
+    }
+
+    @ParameterizedTest
+    @MethodSource("cases")
+    void eachSlotHasOneOwnerAndEachKeyExistsOnce(Case chosen) throws Exception {
+        long beganNs = System.nanoTime();
+        var history = new AppendHistory();
+        cluster.awaitHealth(PATIENCE);
+        long keysBefore = shards.keys();
+        try (var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
+            writers.awaitWrites(WRITES, "before the migration");
+            var move = shards.nextMove();
+            interrupt(move, chosen, writers);
+            awaitEnd(move);
+            writers.awaitWrites(WRITES, "after the migration");
+            writers.stop();
+
+            var found = writers.found();
+            var verdict =
+                    IS_STRICT ? AppendChecker.check(history, found, _ -> false) : AppendChecker.check(history, found);
+            assertEquals(List.of(), verdict.violations());
+            shards.awaitKeys(keysBefore
+                    + found.values().stream().filter(list -> !list.isEmpty()).count());
+            shards.checkOwners();
+            System.out.printf(
+                    "%s: %d appends acknowledged, %d of them confirmed by WAIT, %d others lost, %d ms%n",
+                    chosen,
+                    history.answered(),
+                    history.count(Outcome.REPLICATED),
+                    verdict.missing(),
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+        } catch (Exception | AssertionError e) {
+            cluster.failed();
+            throw new AssertionError(chosen + ", -Dmigration.seed=" + SEED + ": " + e.getMessage(), e);
+        }
+    }
+
+    /// Begins the migration, injects the fault, and brings the victim back.
+    private void interrupt(Move move, Case chosen, AppendingWriters writers) throws Exception {
+        var leader = sentinelLeader();
+        var victim = server(chosen.victim, move, leader);
+        var replicas = cluster.replicasOf(victim);
+        var step = chosen.step;
+        var held = step == null ? null : server(step.party, move, leader);
+        try (var breakpoint = step == null || held == null ? null : cluster.breakpoint(held, step.place())) {
+            move.begin();
+            if (breakpoint == null) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(chosen.delayMs));
+            } else {
+                awaitStep(breakpoint, move, chosen);
+            }
+            if (chosen.fault == Fault.STOP) {
+                cluster.pause(victim);
+            } else {
+                cluster.kill(victim);
+            }
             try {
-                cluster.start();
-                fill(cluster);
-                for (int round = 0; round < ROUNDS; round++) {
-                    var masters = cluster.masters();
-                    var source = masters.get(round % 2);
-                    var target = masters.get((round + 1) % 2);
-                    migrate(source, target);
-                    LockSupport.parkNanos(random.nextLong(KILLED_WITHIN_NS));
-                    var sentinel = cluster.sentinels().get(random.nextInt(3));
-                    var victim = List.of(source, target, sentinel).get(round % 3);
-                    cluster.kill(victim);
+                if (breakpoint != null && !victim.equals(held)) {
+                    breakpoint.close();
+                }
+                if (chosen.fault != Fault.RESTART) {
+                    awaitTakeover(victim, replicas, move);
+                    writers.awaitWrites(WRITES, "without " + victim);
+                }
+            } finally {
+                if (chosen.fault == Fault.STOP) {
+                    cluster.resume(victim);
+                } else {
                     cluster.restart(victim);
-                    cluster.awaitHealth(PATIENCE);
-                    check(cluster);
                 }
-            } catch (Exception | AssertionError e) {
-                cluster.failed();
-                throw e;
             }
         }
     }
 
-    private static String key(int number) {
-        return "key:" + number;
-    }
-
-    private static void fill(LocalProcesses cluster) throws IOException {
-        for (var master : cluster.masters()) {
-            var own = slots(master);
-            try (var wire = new Wire(master)) {
-                for (int i = 0; i < KEYS; i++) {
-                    if (own.get(Slice.of(key(i)).slot())) {
-                        assertEquals("OK", wire.ask("SET", key(i), "value"));
-                    }
-                }
-                assertEquals(1L, wire.ask("WAIT", "1", "4000"));
-            }
+    /// On an overloaded machine, a failover may end the migration before the step. The fault then follows at once.
+    private void awaitStep(Breakpoint breakpoint, Move move, Case chosen) throws Exception {
+        Await.until(chosen + " reaches its step", PATIENCE, () -> breakpoint.isReached() || hasFailedOver(move));
+        if (!breakpoint.isReached()) {
+            System.out.println(chosen + ": a failover came before the step");
         }
     }
 
-    private static BitSet slots(ClusterServer master) throws IOException {
-        var nodes = Topology.parse(String.valueOf(Wire.ask(master, "CLUSTER", "NODES")));
-        return new Topology(nodes.entries().stream()
-                        .filter(entry -> entry.address().equals(master.address()))
-                        .toList())
-                .servedSlots();
+    private boolean hasFailedOver(Move move) {
+        return !cluster.masters().containsAll(List.of(move.source(), move.target()));
     }
 
-    private static void migrate(ClusterServer source, ClusterServer target) throws IOException {
-        var moving = slots(source);
-        moving.clear(moving.stream().limit(SLOTS).max().orElseThrow() + 1, moving.length());
-        var command = new ArrayList<>(List.of("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"));
-        for (var range : SlotRanges.ranges(moving)) {
-            command.add(Integer.toString(range.getFirst()));
-            command.add(Integer.toString(range.getLast()));
-        }
-        command.addAll(List.of("NODE", String.valueOf(Wire.ask(target, "CLUSTER", "MYID"))));
-        assertEquals("OK", Wire.ask(source, command.toArray(String[]::new)));
+    private static ClusterServer server(Party party, Move move, ClusterServer leader) {
+        return switch (party) {
+            case SOURCE -> move.source();
+            case TARGET -> move.target();
+            case SENTINEL_LEADER -> leader;
+        };
     }
 
-    private static void check(LocalProcesses cluster) throws IOException {
-        // The migration may continue, and copies are deleted in the background.
-        Await.met(PATIENCE, () -> {
-            long keys = 0;
-            for (var master : cluster.masters()) {
-                var migrations = String.valueOf(Wire.ask(master, "CLUSTER", "GETSLOTMIGRATIONS"));
-                if (migrations.contains("state, moving") || migrations.contains("state, queued")) {
-                    return migrations;
-                }
-                keys += assertInstanceOf(Long.class, Wire.ask(master, "DBSIZE"));
+    /// The Raft leader, once all sentinels name the same one.
+    private ClusterServer sentinelLeader() {
+        return Await.result("the sentinels to agree on their leader", () -> {
+            var named = new HashSet<String>();
+            for (var sentinel : cluster.sentinels()) {
+                var peers = Wire.ask(sentinel, "SENTINEL", "PEERS");
+                named.add(String.valueOf(peers instanceof List<?> list ? list.getFirst() : peers));
             }
-            return keys == KEYS ? null : keys + " keys instead of " + KEYS;
+            return cluster.sentinels().stream()
+                    .filter(sentinel -> named.size() == 1 && named.contains(sentinel.address()))
+                    .findFirst()
+                    .orElseThrow();
         });
-        int found = 0;
-        for (var master : cluster.masters()) {
-            var own = slots(master);
-            try (var wire = new Wire(master)) {
-                for (int i = 0; i < KEYS; i++) {
-                    if (own.get(Slice.of(key(i)).slot())) {
-                        assertEquals("value", wire.ask("GET", key(i)), key(i));
-                        found++;
-                    }
+    }
+
+    /// Waits until a replica has replaced a master, or until the remaining sentinels have finished the migration.
+    private static void awaitTakeover(ClusterServer victim, List<ClusterServer> replicas, Move move) {
+        Await.until("another process takes over from " + victim, PATIENCE, () -> {
+            for (var replica : replicas) {
+                if (KilledMastersTest.isMaster(replica)) {
+                    return true;
                 }
             }
+            return victim.kind() == ClusterServer.Kind.SENTINEL && move.isOver();
+        });
+    }
+
+    private void awaitEnd(Move move) throws IOException {
+        cluster.awaitHealth(PATIENCE);
+        if (hasFailedOver(move)) {
+            // The source would try in vain for another ten seconds.
+            Wire.ask(move.source(), "CLUSTER", "CANCELSLOTMIGRATIONS");
         }
-        assertEquals(KEYS, found);
+        Await.until("the migration is over", PATIENCE, move::isOver);
+        cluster.awaitHealth(PATIENCE);
     }
 }
