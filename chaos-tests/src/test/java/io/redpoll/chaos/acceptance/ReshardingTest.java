@@ -83,7 +83,7 @@ class ReshardingTest {
             try {
                 cluster.start();
                 var entrance = cluster.nodes().getFirst();
-                long written;
+                int written;
                 try (var load = new Load(entrance);
                         var clients = new DefaultClients(entrance)) {
                     clients.start();

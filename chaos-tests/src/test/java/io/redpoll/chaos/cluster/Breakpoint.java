@@ -125,12 +125,16 @@ public final class Breakpoint implements AutoCloseable {
 
     /// Removes the breakpoint and lets the thread continue. If the server is suspended by SIGSTOP, this waits until it
     /// is resumed.
-    @Override
-    public void close() {
+    public void remove() {
         try {
             server.dispose();
         } catch (VMDisconnectedException gone) {
-            // The server was killed, or the breakpoint was closed before.
+            // The server was killed, or the breakpoint was removed before.
         }
+    }
+
+    @Override
+    public void close() {
+        remove();
     }
 }

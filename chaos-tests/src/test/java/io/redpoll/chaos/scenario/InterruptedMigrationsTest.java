@@ -183,7 +183,7 @@ class InterruptedMigrationsTest {
             }
             try {
                 if (breakpoint != null && !victim.equals(held)) {
-                    breakpoint.close();
+                    breakpoint.remove();
                 }
                 if (chosen.fault != Fault.RESTART) {
                     awaitTakeover(victim, replicas, move);
