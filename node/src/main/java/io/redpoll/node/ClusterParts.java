@@ -93,6 +93,10 @@ final class ClusterParts implements AutoCloseable {
                 ClusterConfig::availabilityZone,
                 next -> control.announce(
                         self -> self.toBuilder().setAvailabilityZone(next).build()));
+        config.follow(
+                now -> ClusterConfig.of(now).announceHostname(),
+                next -> control.announce(
+                        self -> self.toBuilder().setHostname(next).build()));
         var counters = dispatch.counters();
         counters.countSlots(config.follow(RebalanceConfig::of, next -> counters.countSlots(next.needsCost()))
                 .needsCost());

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.BitSet;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -42,11 +43,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// All calls may wait for other processes.
 public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implements AutoCloseable {
-    private static final int ANSWER_SECONDS_MAX = 5;
-    private static final int JOIN_SECONDS_MAX = 15;
+    private static final int ANSWER_SECONDS_MAX = 10;
 
-    /// Enough time for a new sentinel to be elected.
-    private static final long BEGIN_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    /// Enough time for the other node to start a sentinel, and to wait for its election.
+    private static final int JOIN_SECONDS_MAX = 60;
 
     private static final int SHARD_ID_BYTES = 20;
 
@@ -172,7 +172,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             var begun = beginCluster();
             replies.onNext(begun.getAccepted() ? propose(request.getNode()) : begun);
             replies.onCompleted();
-        } catch (IOException | ExecutionException | InterruptedException e) {
+        } catch (IOException | InterruptedException e) {
             replies.onError(failure(e));
         }
     }
@@ -218,27 +218,18 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     /// Makes this node the first one of a new cluster, unless it is in a cluster already.
-    private synchronized ProposalReply beginCluster() throws IOException, InterruptedException, ExecutionException {
+    private synchronized ProposalReply beginCluster() throws IOException, InterruptedException {
         if (control.isMember()) {
             return ProposalReply.newBuilder().setAccepted(true).build();
         }
         if (!control.knowsSentinels()) {
             hosting.start(List.of());
         }
-        long beganNs = System.nanoTime();
-        while (true) {
-            try {
-                return propose(asNewNode());
-            } catch (ExecutionException notElected) {
-                if (System.nanoTime() - beganNs > BEGIN_NS_MAX) {
-                    throw notElected;
-                }
-            }
-        }
+        return propose(asNewNode());
     }
 
-    private ProposalReply propose(AddNode node) throws InterruptedException, ExecutionException {
-        return control.propose(Proposal.newBuilder().setMeet(node).build()).get();
+    private ProposalReply propose(AddNode node) {
+        return control.proposeAndWait(Proposal.newBuilder().setMeet(node).build());
     }
 
     /// Gives slots to this node, or takes them away.
@@ -253,15 +244,60 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         if (!begun.getAccepted()) {
             return begun.getReason();
         }
-        for (int slot : remove ? new int[0] : SlotRanges.of(slots).stream().toArray()) {
+        awaitNewestMap();
+        if (remove) {
+            return unassign(SlotRanges.of(slots));
+        }
+        for (int slot : SlotRanges.of(slots).stream().toArray()) {
             var failure = formerSlots.deleteCopies(slot, state.slots().self());
             if (failure != null) {
                 return failure;
             }
         }
+        return propose(state.slots().self(), slots, false);
+    }
+
+    /// Proposes to assign no slots. Unlike a real assignment, that is safe to repeat while the sentinels elect their
+    /// leader. The reply has the newest map.
+    private void awaitNewestMap() {
+        control.proposeAndWait(Proposal.newBuilder()
+                .setAssign(AssignSlots.newBuilder().setNodeId(state.slots().self()))
+                .build());
+    }
+
+    /// Takes slots away from their owners.
+    ///
+    /// In Redis, a node that is asked to delete another node's slot only forgets it until the next gossip message,
+    /// so here such a slot stays with its owner. The exception is a slot in which this master has keys of its own,
+    /// after an interrupted move: `redis-cli --cluster fix` deletes the slot in order to give it to the node with
+    /// most keys.
+    private @Nullable String unassign(BitSet wanted) throws InterruptedException, ExecutionException {
+        var slots = state.slots();
+        var byMaster = new LinkedHashMap<String, BitSet>();
+        for (int slot : wanted.stream().toArray()) {
+            var owner = slots.shardOfSlot(slot);
+            if (owner == null) {
+                return "Slot " + slot + " is already unassigned";
+            }
+            if (slots.isMaster() && (slots.isOwnShard(slot) || formerSlots.hasCurrentKeys(slot))) {
+                byMaster.computeIfAbsent(owner.getMaster(), master -> new BitSet())
+                        .set(slot);
+            }
+        }
+        for (var entry : byMaster.entrySet()) {
+            var refusal = propose(entry.getKey(), SlotRanges.ranges(entry.getValue()), true);
+            if (refusal != null) {
+                return refusal;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable String propose(String master, List<SlotRange> slots, boolean remove)
+            throws InterruptedException, ExecutionException {
         var reply = control.propose(Proposal.newBuilder()
                         .setAssign(AssignSlots.newBuilder()
-                                .setNodeId(state.slots().self())
+                                .setNodeId(master)
                                 .addAllSlots(slots)
                                 .setRemove(remove))
                         .build())

@@ -78,6 +78,12 @@ public final class ReturningSlotGuard {
         }
     }
 
+    /// Whether this node has keys in a slot that are neither old copies nor copies from an unfinished atomic migration.
+    boolean hasCurrentKeys(int slot) {
+        var slots = state.slots();
+        return !slots.isMovedAway(slot) && !slots.isArrivingAtOnce(slot) && keyspace.size(DATABASE, slot) > 0;
+    }
+
     /// Deletes all old copies that this node has.
     ///
     /// @param otherKeys the error message to return if other keys remain

@@ -3,10 +3,13 @@ package io.redpoll.node.cluster;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.config.ClusterConfig.Endpoint;
 import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.SlotMove;
 import io.redpoll.proto.rpc.SlotRange;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
 
 /// What this node may do at the moment: the part of its state that every command is checked against.
@@ -72,6 +75,9 @@ public final class ServingState {
     private volatile Endpoint preferredEndpoint = Endpoint.IP;
     private final Departures departures = new Departures();
     private volatile String master = "";
+
+    /// For each slot, the last move in which this node found the slot empty.
+    private final Map<Integer, SlotMove> emptiedMoves = new ConcurrentHashMap<>();
 
     /// @param self this node's id
     public ServingState(boolean clusterEnabled, String self) {
@@ -142,6 +148,17 @@ public final class ServingState {
     /// Whether another shard has taken the slot over from this one so recently that its nodes may not know it yet.
     public boolean hasJustLeft(int slot) {
         return departures.isRecent(slot);
+    }
+
+    /// Notes that a moving slot has no keys left, so that its owner may change at any moment. The slot's lock is held.
+    void noteEmptied(SlotMove move) {
+        emptiedMoves.put(move.getSlot(), move);
+    }
+
+    /// Whether a slot is moving away and was found empty, so that it must get no new key. The slot's lock is held.
+    public boolean isEmptied(int slot) {
+        var move = slots.move(slot);
+        return move != null && move.equals(emptiedMoves.get(slot));
     }
 
     /// Whether a node was taken out of the cluster within the last minute.

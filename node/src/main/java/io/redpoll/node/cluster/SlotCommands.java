@@ -3,9 +3,9 @@ package io.redpoll.node.cluster;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.CommandException.NO_CLUSTER;
 import static io.redpoll.node.command.Flag.ADMIN;
+import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
-import static io.redpoll.node.command.Flag.NO_MULTI;
 import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
@@ -61,7 +61,7 @@ public final class SlotCommands implements Family {
                     ADMIN,
                     STALE,
                     NO_ASYNC_LOADING,
-                    NO_MULTI)
+                    CHANGES_CLUSTER)
             .does("Moves a slot to another shard, step by step.")
             .since("3.0.0", "O(1)")
             .by(this::setslot);

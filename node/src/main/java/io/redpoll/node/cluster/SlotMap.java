@@ -153,9 +153,10 @@ public final class SlotMap {
         return (places[slot] & OWN) != 0;
     }
 
-    /// Whether the slot is neither moving to or from this shard nor frozen, so that routing need not look at its keys.
+    /// Whether the slot belongs to this shard and is neither moving nor frozen, so that routing need not look at its
+    /// keys.
     public boolean isSettled(int slot) {
-        return (places[slot] & (LEAVING | ARRIVING | ARRIVING_AT_ONCE | FROZEN)) == 0;
+        return (places[slot] & (OWN | LEAVING | ARRIVING | ARRIVING_AT_ONCE | FROZEN)) == OWN;
     }
 
     /// Whether the slot belongs to this node's shard, and commands on it are not held back.

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// Transfers the ownership of slots to other shards (CLUSTER SETSLOT … NODE).
 ///
 /// Whichever node receives the command, only the master that owns a slot gives it away, because only that master can
-/// tell that no key is left. While a slot is moving, its owner creates no new keys in it, so a slot that was seen empty
-/// under its lock stays empty. The sentinels refuse the change if, in the meantime, the move has ended or the owning
+/// tell that no key is left. Once it has seen a moving slot empty under its lock, it creates no key in the slot any
+/// more. The sentinels refuse the change if, in the meantime, the move has ended or the owning
 /// shard has got another master.
 ///
 /// All calls wait for other processes.
@@ -121,7 +121,7 @@ public final class SlotOwnership {
         if (move == null || own == null || !slots.isMaster() || state.is(ServingState.FOLLOWER)) {
             return refusal("The owner of hash slot " + slot + " has changed, try again");
         }
-        if (hasKeys(slot)) {
+        if (!markIfEmpty(move)) {
             if (!wasMoving) {
                 propose(change(slot, Action.STABLE));
             }
@@ -134,11 +134,16 @@ public final class SlotOwnership {
                 .setMoveBegan(move.getBegan()));
     }
 
-    /// Whether the slot has keys that have not expired. Expired keys need not move.
-    private boolean hasKeys(int slot) {
+    /// Whether a moving slot is empty. If so, it stays empty. Expired keys do not count, because they need not move.
+    private boolean markIfEmpty(SlotMove move) {
+        int slot = move.getSlot();
         keyspace.locks().lock(slot);
         try {
-            return keyspace.size(DATABASE, slot) > 0 && hasKeysLeft(slot);
+            if (keyspace.size(DATABASE, slot) > 0 && hasKeysLeft(slot)) {
+                return false;
+            }
+            state.noteEmptied(move);
+            return true;
         } finally {
             keyspace.locks().unlock(slot);
         }

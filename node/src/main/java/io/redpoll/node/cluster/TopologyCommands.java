@@ -4,8 +4,8 @@ import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.CommandException.NO_CLUSTER;
 import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.ADMIN;
+import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
-import static io.redpoll.node.command.Flag.NO_MULTI;
 import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
@@ -53,7 +53,8 @@ public final class TopologyCommands implements Family {
         return Group.CLUSTER;
     }
 
-    final Command clusterMeet = runs("cluster|meet ip port:integer [cluster-bus-port:integer]", ADMIN, STALE, NO_MULTI)
+    final Command clusterMeet = runs(
+                    "cluster|meet ip port:integer [cluster-bus-port:integer]", ADMIN, STALE, CHANGES_CLUSTER)
             .does("Adds another node to this node's cluster.")
             .since("3.0.0", "O(1)")
             .by(this::meet);
@@ -76,7 +77,7 @@ public final class TopologyCommands implements Family {
     }
 
     final Command clusterAddslots = runs(
-                    "cluster|addslots slot:integer [slot:integer ...]", ADMIN, STALE, NO_ASYNC_LOADING, NO_MULTI)
+                    "cluster|addslots slot:integer [slot:integer ...]", ADMIN, STALE, NO_ASYNC_LOADING, CHANGES_CLUSTER)
             .does("Assigns unassigned slots to this node.")
             .since("3.0.0", "O(N) where N is the number of slots")
             .by(this::addslots);
@@ -91,7 +92,7 @@ public final class TopologyCommands implements Family {
                     ADMIN,
                     STALE,
                     NO_ASYNC_LOADING,
-                    NO_MULTI)
+                    CHANGES_CLUSTER)
             .does("Assigns ranges of unassigned slots to this node.")
             .since("7.0.0", "O(N) where N is the number of slots")
             .by(this::addslotsrange);
@@ -102,7 +103,7 @@ public final class TopologyCommands implements Family {
     }
 
     final Command clusterDelslots = runs(
-                    "cluster|delslots slot:integer [slot:integer ...]", ADMIN, STALE, NO_ASYNC_LOADING, NO_MULTI)
+                    "cluster|delslots slot:integer [slot:integer ...]", ADMIN, STALE, NO_ASYNC_LOADING, CHANGES_CLUSTER)
             .does("Removes slots from this node, which no node serves then.")
             .since("3.0.0", "O(N) where N is the number of slots")
             .by(this::delslots);
@@ -117,7 +118,7 @@ public final class TopologyCommands implements Family {
                     ADMIN,
                     STALE,
                     NO_ASYNC_LOADING,
-                    NO_MULTI)
+                    CHANGES_CLUSTER)
             .does("Removes ranges of slots from this node, which no node serves then.")
             .since("7.0.0", "O(N) where N is the number of slots")
             .by(this::delslotsrange);
@@ -127,7 +128,7 @@ public final class TopologyCommands implements Family {
         assign(call, ranges(call), true);
     }
 
-    final Command clusterFlushslots = runs("cluster|flushslots", ADMIN, STALE, NO_ASYNC_LOADING, NO_MULTI)
+    final Command clusterFlushslots = runs("cluster|flushslots", ADMIN, STALE, NO_ASYNC_LOADING, CHANGES_CLUSTER)
             .does("Removes all slots from this node.")
             .since("3.0.0", "O(1)")
             .by(this::flushslots);
@@ -198,7 +199,7 @@ public final class TopologyCommands implements Family {
         return outcome;
     }
 
-    final Command clusterReplicate = runs("cluster|replicate node-id", ADMIN, STALE, NO_ASYNC_LOADING, NO_MULTI)
+    final Command clusterReplicate = runs("cluster|replicate node-id", ADMIN, STALE, NO_ASYNC_LOADING, CHANGES_CLUSTER)
             .does("Makes this node a replica of a master.")
             .since("3.0.0", "O(1)")
             .by(this::replicate);
@@ -222,18 +223,19 @@ public final class TopologyCommands implements Family {
             var failure = state.slots().isMaster()
                     ? formerSlots.deleteAllHere("To set a master the node must be empty and without assigned slots.")
                     : null;
-            return failure != null
-                    ? failure
-                    : propose(Proposal.newBuilder()
-                                    .setReplicate(Replicate.newBuilder()
-                                            .setNodeId(state.slots().self())
-                                            .setMasterId(id))
-                                    .build())
-                            .get();
+            if (failure != null) {
+                return failure;
+            }
+            var reply = control.proposeAndWait(Proposal.newBuilder()
+                    .setReplicate(Replicate.newBuilder()
+                            .setNodeId(state.slots().self())
+                            .setMasterId(id))
+                    .build());
+            return reply.getAccepted() ? null : reply.getReason();
         }));
     }
 
-    final Command clusterForget = runs("cluster|forget node-id", ADMIN, STALE, NO_ASYNC_LOADING, NO_MULTI)
+    final Command clusterForget = runs("cluster|forget node-id", ADMIN, STALE, NO_ASYNC_LOADING, CHANGES_CLUSTER)
             .does("Removes a node from the cluster.")
             .since("3.0.0", "O(1)")
             .by(this::forget);
@@ -277,7 +279,7 @@ public final class TopologyCommands implements Family {
         return isNeeded ? handOver(master, HandOverGoal.TO_GO, false) : CompletableFuture.completedFuture(null);
     }
 
-    final Command clusterFailover = runs("cluster|failover [FORCE|TAKEOVER]", ADMIN, STALE, NO_MULTI)
+    final Command clusterFailover = runs("cluster|failover [FORCE|TAKEOVER]", ADMIN, STALE, CHANGES_CLUSTER)
             .does("Makes this replica the master of its shard.")
             .since("3.0.0", "O(1)")
             .by(this::failover);

@@ -2,10 +2,12 @@ package io.redpoll.node.command;
 
 import io.redpoll.proto.resp.RespWriter;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Blocks a client until other processes have made a decision, without blocking its event loop.
+/// Blocks a client until other processes have made a decision, without blocking its event loop. A transaction
+/// runs on a worker thread, which waits itself, so that the commands take effect and reply in order.
 public final class PendingOutcome implements Waiting {
     private volatile boolean isCancelled;
 
@@ -23,17 +25,31 @@ public final class PendingOutcome implements Waiting {
     /// @param success writes the reply if the outcome is null
     public static void await(Call call, CompletableFuture<@Nullable String> outcome, Consumer<RespWriter> success) {
         var session = call.session();
+        var reason = outcome.exceptionally(failure -> "the sentinels do not answer: " + failure.getMessage());
+        if (session.isOffloaded()) {
+            reply(session, join(reason), success);
+            return;
+        }
         var waiting = new PendingOutcome();
         session.await(waiting);
-        var ignored =
-                outcome.whenComplete((reason, failure) -> session.connection().execute(() -> {
-                    if (!waiting.isCancelled) {
-                        reply(
-                                session,
-                                failure == null ? reason : "the sentinels do not answer: " + failure.getMessage(),
-                                success);
-                    }
-                }));
+        var ignored = reason.thenAccept(refusal -> session.connection().execute(() -> {
+            if (!waiting.isCancelled) {
+                reply(session, refusal, success);
+                session.wake();
+            }
+        }));
+    }
+
+    /// Waits on a worker thread, which is interrupted when the node shuts down.
+    private static @Nullable String join(CompletableFuture<@Nullable String> reason) {
+        try {
+            return reason.get();
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            return "interrupted";
+        } catch (ExecutionException impossible) {
+            throw new AssertionError(impossible);
+        }
     }
 
     private static void reply(Session session, @Nullable String reason, Consumer<RespWriter> success) {
@@ -42,7 +58,6 @@ public final class PendingOutcome implements Waiting {
         } else {
             session.reply().error("ERR " + reason);
         }
-        session.wake();
     }
 
     @Override

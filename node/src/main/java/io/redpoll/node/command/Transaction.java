@@ -30,6 +30,8 @@ public final class Transaction {
     private boolean needsFreshData;
     private boolean needsLoadedData;
     private boolean needsConnection;
+    private boolean changesCluster;
+    private boolean hasOtherCommands;
     private volatile boolean touched;
     private volatile int watched;
     private long watchedUntilMs = Long.MAX_VALUE;
@@ -85,6 +87,15 @@ public final class Transaction {
         needsLoadedData |= !command.has(Flag.LOADING);
         needsConnection |=
                 command.has(Flag.NOSCRIPT) && !command.isRead && !command.isWrite && command.group() != Group.SCRIPTING;
+        changesCluster |= command.has(Flag.CHANGES_CLUSTER);
+        hasOtherCommands |= command.group() != Group.CLUSTER;
+    }
+
+    /// Whether a command may be queued together with the earlier ones: see [Flag#CHANGES_CLUSTER].
+    public boolean accepts(Command command) {
+        return command.group() == Group.CLUSTER
+                ? !(hasOtherCommands && command.has(Flag.CHANGES_CLUSTER))
+                : !changesCluster;
     }
 
     /// Copies a request's bytes (RESP) after those queued before.
@@ -155,6 +166,11 @@ public final class Transaction {
     /// Whether a queued command belongs to its connection, as SUBSCRIBE does, so that no other thread can run it.
     public boolean needsConnection() {
         return needsConnection;
+    }
+
+    /// Whether a queued command waits for the sentinels, so that an event loop cannot run it. False for a copy.
+    public boolean changesCluster() {
+        return changesCluster;
     }
 
     /// The queued requests' bytes; null if there are none.

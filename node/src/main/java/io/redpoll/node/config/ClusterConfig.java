@@ -38,6 +38,8 @@ public record ClusterConfig(
 
     public static final int ANY_SHARD = -1;
 
+    private static final int HOSTNAME_LENGTH_MAX = 255;
+
     static final Settings ALL = new Settings();
     static final Setting<Boolean> CLUSTER_ENABLED =
             ALL.yesNo("cluster-enabled", false).fixed();
@@ -49,7 +51,8 @@ public record ClusterConfig(
     static final Setting<Integer> CLUSTER_NODE_TIMEOUT =
             ALL.number("cluster-node-timeout", 15_000, 0, Integer.MAX_VALUE);
     static final Setting<String> CLUSTER_ANNOUNCE_IP = ALL.text("cluster-announce-ip", "");
-    static final Setting<String> CLUSTER_ANNOUNCE_HOSTNAME = ALL.text("cluster-announce-hostname", "");
+    static final Setting<String> CLUSTER_ANNOUNCE_HOSTNAME =
+            ALL.add("cluster-announce-hostname", ValueType.of(ClusterConfig::hostname, name -> name), "");
     static final Setting<Integer> CLUSTER_ANNOUNCE_PORT = ALL.number("cluster-announce-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_ANNOUNCE_TLS_PORT = ALL.number("cluster-announce-tls-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_ANNOUNCE_BUS_PORT = ALL.number("cluster-announce-bus-port", 0, 0, 65_535);
@@ -58,10 +61,24 @@ public record ClusterConfig(
     static final Setting<Endpoint> CLUSTER_PREFERRED_ENDPOINT_TYPE =
             ALL.choice("cluster-preferred-endpoint-type", Endpoint.class, Endpoint.IP);
 
+    static final Setting<Boolean> CLUSTER_REPLICA_NO_FAILOVER =
+            ALL.yesNo("cluster-replica-no-failover", false).formerly("cluster-slave-no-failover");
+
     static final Setting<String> AVAILABILITY_ZONE = ALL.text("availability-zone", "");
 
     public ClusterConfig {
         sentinels = List.copyOf(sentinels);
+    }
+
+    /// Checks a host name. Other characters would break the lines of CLUSTER NODES.
+    private static String hostname(String name) throws ConfigException {
+        if (name.length() > HOSTNAME_LENGTH_MAX) {
+            throw new ConfigException("Hostnames must be less than 256 characters");
+        }
+        if (!name.matches("[A-Za-z0-9.-]*")) {
+            throw new ConfigException("Hostnames may only contain alphanumeric characters, hyphens or dots");
+        }
+        return name;
     }
 
     /// `cluster-config-file`.

@@ -105,7 +105,6 @@ final class OtherDirectives {
         number("cluster-manual-failover-timeout", 5000, 1, MAX);
         number("cluster-migration-barrier", 1, 0, MAX);
         number("cluster-port", 0, 0, 65_535).fixed();
-        yesNo("cluster-replica-no-failover", false).formerly("cluster-slave-no-failover");
         number("cluster-replica-validity-factor", 10, 0, MAX).formerly("cluster-slave-validity-factor");
         yesNo("cluster-require-full-coverage", true);
         bytes("cluster-slot-migration-handoff-max-lag-bytes", 1 << 20, 0);

@@ -7,7 +7,8 @@ import java.util.Optional;
 /// @param master `replicaof`: the master to follow; empty for none
 /// @param masterUser `masteruser`: empty for the default user
 /// @param masterPassword `masterauth`: empty for none
-/// @param priority `replica-priority`: the replica with the lowest value is promoted first; 0 means never promote
+/// @param priority `replica-priority`: the replica with the lowest value is promoted first; 0 means never promote.
+///     In a cluster, `cluster-replica-no-failover yes` makes it 0
 /// @param servesStaleData `replica-serve-stale-data`: whether a replica answers while it has no link to its leader
 /// @param isAnnounced `replica-announced`: whether sentinels tell clients about this replica
 /// @param announceHost `replica-announce-ip`: empty to use the address of the connection
@@ -65,7 +66,7 @@ public record ReplicationConfig(
                 config.get(REPLICAOF),
                 config.get(MASTERUSER),
                 config.get(MASTERAUTH),
-                config.get(REPLICA_PRIORITY),
+                priority(config),
                 config.get(REPLICA_SERVE_STALE_DATA),
                 config.get(REPLICA_ANNOUNCED),
                 config.get(REPLICA_ANNOUNCE_IP),
@@ -77,6 +78,12 @@ public record ReplicationConfig(
                 config.get(JournalDirectives.REPL_BACKLOG_SIZE),
                 config.get(REPL_BACKLOG_TTL),
                 config.get(ServerConfig.CLIENT_OUTPUT_BUFFER_LIMIT).replica().within(ProcessMemoryLimit.ofProcess()));
+    }
+
+    private static int priority(Config config) {
+        boolean isExcluded =
+                config.get(ClusterConfig.CLUSTER_ENABLED) && config.get(ClusterConfig.CLUSTER_REPLICA_NO_FAILOVER);
+        return isExcluded ? 0 : config.get(REPLICA_PRIORITY);
     }
 
     /// Stores the master that REPLICAOF named, for CONFIG GET and CONFIG REWRITE.

@@ -232,7 +232,7 @@ public final class Admission {
         if (!command.accepts(arguments)) {
             return CommandException.SCRIPT_WRONG_ARITY;
         }
-        if (command.has(Flag.NOSCRIPT) && !isUnlimited) {
+        if ((command.has(Flag.NOSCRIPT) && !isUnlimited) || command.has(Flag.CHANGES_CLUSTER)) {
             return CommandException.NOT_FROM_SCRIPT;
         }
         if (bounds.isReadOnly() && (command.isWrite || command.has(Flag.MAY_REPLICATE))) {

@@ -71,15 +71,18 @@ final class Route {
         return session.isAsking() && slots.isMaster() && System.nanoTime() - session.askedAtNs() < MAP_WAIT_NS;
     }
 
-    /// Whether the command may use a slot that another shard owns: because its keys are moving here and the client was
-    /// redirected to them, or because this node moves the keys or deletes old copies.
+    /// Whether the command may use a slot that another shard owns: because its keys are moving here and the client
+    /// was redirected to them, or because this node moves the keys or deletes old copies. It may also move the keys
+    /// that a cancelled move has left here.
     private static boolean isInvited(int slot, Command command, Session session, SlotMap slots) {
         if (slots.isArriving(slot)) {
             boolean bringsKeys = slots.isArrivingAtOnce(slot) && session.caller() == Caller.INTERNAL;
             return slots.isMaster()
                     && (bringsKeys || session.isAsking() || command.has(Flag.ASKING) || movesKeys(command, session));
         }
-        return slots.isMovedAway(slot) && session.caller() == Caller.INTERNAL && !command.has(Flag.GROWS);
+        return slots.isMovedAway(slot)
+                ? session.caller() == Caller.INTERNAL && !command.has(Flag.GROWS)
+                : slots.isMaster() && !slots.isOwnShard(slot) && movesKeys(command, session);
     }
 
     /// Whether the command is MIGRATE or one of its internal commands. These work on the keys that are on this node.
@@ -108,7 +111,16 @@ final class Route {
         if (slots.isArriving(slot)) {
             return present + missing > 1 ? CommandException.TRY_AGAIN : null;
         }
+        if (isReturningKey(command, session) && !state.isEmptied(slot)) {
+            return null;
+        }
         return present > 0 ? CommandException.TRY_AGAIN : ask(slot, session, state, slots);
+    }
+
+    /// Whether another node's MIGRATE brings a key back to the owner of a moving slot, as `redis-cli --cluster fix`
+    /// does.
+    private static boolean isReturningKey(Command command, Session session) {
+        return command.has(Flag.ASKING) && !session.isQueueing() && !session.isOfScript();
     }
 
     /// Like [#check(int, Command, Session, ServingState)]. If the slot's keys are moving, the result also depends on
@@ -116,8 +128,14 @@ final class Route {
     static @Nullable CommandException checkKeys(MovingKeys keys, Command command, Session session, ServingState state) {
         var slots = state.slots();
         var elsewhere = check(keys.slot(), command, session, state);
-        if (elsewhere != null || !slots.isMoving(keys.slot())) {
+        if (elsewhere != null) {
             return elsewhere;
+        }
+        if (!slots.isMoving(keys.slot())) {
+            boolean isAtWrongNode = !slots.isOwnShard(keys.slot()) && keys.present() == 0;
+            return isAtWrongNode && command.name.equals("migrate")
+                    ? elsewhere(keys.slot(), slots, session, state)
+                    : null;
         }
         var outcome = checkKeys(keys.slot(), command, session, state, slots, keys.present(), keys.missing());
         if (outcome != null && keys.hasKeyInTransit()) {

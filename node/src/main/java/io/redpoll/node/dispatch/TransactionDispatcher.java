@@ -72,6 +72,9 @@ final class TransactionDispatcher {
         if (transaction == null) {
             return;
         }
+        if (!transaction.accepts(command)) {
+            throw CommandException.error("A transaction that changes the cluster may contain only CLUSTER commands");
+        }
         transaction.note(command, command.mayWrite(outer));
         if (requests.isInline(request)) {
             transaction.add(ByteBufAllocator.DEFAULT, outer);
@@ -92,6 +95,9 @@ final class TransactionDispatcher {
         if (transaction.isRefused()) {
             watchedKeys.discard(session);
             throw CommandException.EXEC_ABORTED;
+        }
+        if (transaction.changesCluster()) {
+            throw OffloadException.INSTANCE;
         }
         boolean isMovable = session.mayMove() && !transaction.needsConnection();
         if (isMovable && STEPS_OF_AN_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {

@@ -4,6 +4,7 @@ import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.CommandException.NO_CLUSTER;
 import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.ADMIN;
+import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
 
@@ -15,6 +16,8 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.PendingOutcome;
 import io.redpoll.proto.rpc.AssignSlots;
 import io.redpoll.proto.rpc.ForgetNode;
+import io.redpoll.proto.rpc.HandOverGoal;
+import io.redpoll.proto.rpc.HandOverRequest;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.tls.PeerSecurity;
 import java.io.IOException;
@@ -45,14 +48,15 @@ public final class ResetCommands implements Family {
         return Group.CLUSTER;
     }
 
-    final Command clusterReset = runs("cluster|reset [HARD|SOFT]", ADMIN, NOSCRIPT, STALE)
+    final Command clusterReset = runs("cluster|reset [HARD|SOFT]", ADMIN, NOSCRIPT, STALE, CHANGES_CLUSTER)
             .does("Removes this node from its cluster.")
             .since("3.0.0", "O(N) where N is the number of known nodes.")
             .by(this::clusterReset);
 
     /// Replies with OK once this node is removed from the cluster map, and another node has taken over the sentinel
-    /// that this node ran. The node then has no slots, no data and no master. A master that has keys is refused.
-    /// HARD does the same as SOFT: the node keeps its id.
+    /// that this node ran. The node then has no slots, no data and no master. A master that has keys is refused,
+    /// and one that has replicas first hands its shard over to one of them. HARD does the same as SOFT: the node
+    /// keeps its id.
     void clusterReset(Call call) {
         var link = control;
         if (link == null) {
@@ -100,9 +104,15 @@ public final class ResetCommands implements Family {
             return null;
         }
         if (slots.isMaster() && own.getReplicasCount() > 0) {
-            return "this master has replicas: reset them first, or use CLUSTER FAILOVER on one of them";
-        }
-        if (slots.isMaster() && own.getSlotsCount() > 0) {
+            var reply = link.handOver(HandOverRequest.newBuilder()
+                            .setNodeId(slots.self())
+                            .setGoal(HandOverGoal.TO_GO)
+                            .build())
+                    .join();
+            if (!reply.getDone()) {
+                return "no replica of this master can take over, so reset or forget them first: " + reply.getReason();
+            }
+        } else if (slots.isMaster() && own.getSlotsCount() > 0) {
             var refusal = propose(
                     link,
                     Proposal.newBuilder()

@@ -70,8 +70,8 @@ class DeclarationsTest {
     /// Removes the intended differences between our commands and the recorded ones of Redis.
     private static String withoutOwn(String line) {
         if (line.startsWith("cluster|")) {
-            // The map is available before the data is loaded, and changes of it wait for the sentinels.
-            return line.replace(" loading", "").replace(" no_async_loading", "").replace(" no_multi", "");
+            // The map is available before the data is loaded.
+            return line.replace(" loading", "").replace(" no_async_loading", "");
         }
         if (line.startsWith("zrank ") || line.startsWith("zrevrank ")) {
             // WITHSCORE was added in Redis 7.2.

@@ -8,6 +8,7 @@ import io.redpoll.node.TestServers;
 import io.redpoll.node.bus.FakeControl;
 import io.redpoll.proto.net.PortOffsets;
 import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
@@ -30,7 +31,7 @@ class ResetTest {
 
     /// Otherwise no node would serve the slots, although the replica stays in the cluster.
     @Test
-    void aMasterWithReplicasKeepsItsSlots() throws IOException {
+    void aMasterKeepsItsSlotsIfNoReplicaCanTakeOver() throws IOException {
         int sentinel = Ports.take(1);
         var proposals = new CopyOnWriteArrayList<Proposal>();
         try (var control = new FakeControl(sentinel + PortOffsets.SENTINEL_RPC);
@@ -58,9 +59,11 @@ class ResetTest {
                             .addReplicas(REPLICA)
                             .addSlots(range(0, 16_383)))
                     .build());
+            control.onHandOver(request ->
+                    HandOverReply.newBuilder().setReason("all are down").build());
             awaitSlots(client);
             assertEquals(
-                    "-ERR this master has replicas: reset them first, or use CLUSTER FAILOVER on one of them",
+                    "-ERR no replica of this master can take over, so reset or forget them first: all are down",
                     client.ask("CLUSTER RESET"));
             assertEquals(List.of(), proposals);
         }

@@ -1,0 +1,55 @@
+package io.redpoll.node.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.node.TestServers;
+import io.redpoll.node.bus.FakeControl;
+import io.redpoll.proto.net.PortOffsets;
+import io.redpoll.proto.rpc.ShardGrpc;
+import io.redpoll.proto.rpc.StatusRequest;
+import io.redpoll.proto.tls.PeerSecurity;
+import io.redpoll.testing.Await;
+import io.redpoll.testing.Ports;
+import io.redpoll.testing.RespClient;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/// What the sentinels learn of directives that change while a node runs.
+class ClusterDirectivesTest {
+    @Test
+    void aNewHostNameIsCheckedAndAnnounced() throws IOException {
+        int port = Ports.take(1);
+        try (var control = new FakeControl(port + PortOffsets.SENTINEL_RPC);
+                var node = TestServers.start("--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + port);
+                var client = new RespClient(node.port())) {
+            var set = "CONFIG SET cluster-announce-hostname ";
+            assertTrue(client.ask(set + "\"two words\"").contains("Hostnames may only contain alphanumeric"));
+            assertTrue(client.ask(set + "x".repeat(256)).contains("Hostnames must be less than 256 characters"));
+            assertEquals("+OK", client.ask(set + "node-1.example"));
+            Await.until(
+                    "the name is announced",
+                    () -> control.announced().values().stream()
+                            .anyMatch(announced -> announced.getHostname().equals("node-1.example")));
+        }
+    }
+
+    @Test
+    void aReplicaThatMustNotFailOverHasPriorityZero() throws IOException {
+        try (var node = TestServers.start("--cluster-enabled", "yes");
+                var client = new RespClient(node.port())) {
+            var channel = new PeerSecurity("")
+                    .channel("127.0.0.1", node.port() + PortOffsets.NODE_RPC)
+                    .build();
+            try {
+                var shard = ShardGrpc.newBlockingStub(channel);
+                assertEquals(
+                        100, shard.status(StatusRequest.getDefaultInstance()).getReplicaPriority());
+                assertEquals("+OK", client.ask("CONFIG SET cluster-replica-no-failover yes"));
+                assertEquals(0, shard.status(StatusRequest.getDefaultInstance()).getReplicaPriority());
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+}
