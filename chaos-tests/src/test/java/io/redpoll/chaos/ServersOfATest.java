@@ -10,6 +10,12 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 public final class ServersOfATest implements ParameterResolver, AfterEachCallback {
     private static final ExtensionContext.Namespace SPACE = ExtensionContext.Namespace.create(ServersOfATest.class);
 
+    /// Lets the constructor of a test class take the servers, too.
+    @Override
+    public ExtensionContextScope getTestInstantiationExtensionContextScope(ExtensionContext root) {
+        return ExtensionContextScope.TEST_METHOD;
+    }
+
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
         return parameter.getParameter().getType() == LocalServers.class;

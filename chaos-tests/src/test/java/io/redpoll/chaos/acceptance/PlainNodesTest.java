@@ -44,10 +44,6 @@ class PlainNodesTest {
         return outcome.output();
     }
 
-    private static Topology view(ClusterServer node) throws IOException {
-        return Topology.parse(String.valueOf(Wire.ask(node, "CLUSTER", "NODES")));
-    }
-
     private static ClusterServer member(LocalServers servers, Topology.Entry entry) {
         return servers.members(ClusterServer.Kind.NODE).stream()
                 .filter(node -> node.address().equals(entry.address()))
@@ -56,7 +52,7 @@ class PlainNodesTest {
     }
 
     private static ClusterServer masterOfFoo(LocalServers servers, ClusterServer asked) throws IOException {
-        return view(asked).masters().stream()
+        return Topology.of(asked).masters().stream()
                 .filter(entry -> new Topology(List.of(entry)).servedSlots().get(FOO))
                 .map(entry -> member(servers, entry))
                 .findFirst()
@@ -83,8 +79,8 @@ class PlainNodesTest {
         var master = masterOfFoo(servers, nodes.get(0));
         var replica = member(
                 servers,
-                view(master)
-                        .replicasOf(view(master).entries().stream()
+                Topology.of(master)
+                        .replicasOf(Topology.of(master).entries().stream()
                                 .filter(entry -> entry.address().equals(master.address()))
                                 .findFirst()
                                 .orElseThrow())
@@ -108,7 +104,7 @@ class PlainNodesTest {
         Await.until(
                 "the former master follows",
                 PATIENCE,
-                () -> view(master).masters().size() == 3
+                () -> Topology.of(master).masters().size() == 3
                         && String.valueOf(Wire.ask(master, "INFO", "replication"))
                                 .contains("master_link_status:up"));
     }

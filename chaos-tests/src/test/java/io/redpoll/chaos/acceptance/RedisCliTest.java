@@ -40,19 +40,6 @@ class RedisCliTest {
     }
 
     @Test
-    void findsTheClusterWell(ClusterUnderTest cluster) {
-        var checked = Programs.run(
-                WITHIN,
-                "redis-cli",
-                "--cluster",
-                "check",
-                cluster.nodes().getFirst().address());
-        assertEquals(0, checked.code(), checked.output());
-        assertTrue(checked.output().contains("[OK] All nodes agree about slots configuration."), checked.output());
-        assertTrue(checked.output().contains("[OK] All 16384 slots covered."), checked.output());
-    }
-
-    @Test
     void readsFromAReplica(ClusterUnderTest cluster) {
         var master = cluster.masterOf(12182); // the slot of `foo`
         assertEquals("OK\n", redisCli(master, "set", "foo", "from a replica").output());

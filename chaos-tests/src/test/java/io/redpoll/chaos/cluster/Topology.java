@@ -1,5 +1,6 @@
 package io.redpoll.chaos.cluster;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -22,6 +23,11 @@ public record Topology(List<Entry> entries) {
         public boolean isFailing() {
             return flags.contains("fail");
         }
+    }
+
+    /// Asks a node.
+    public static Topology of(ClusterServer node) throws IOException {
+        return parse(String.valueOf(Wire.ask(node, "CLUSTER", "NODES")));
     }
 
     public static Topology parse(String nodes) {
@@ -63,6 +69,14 @@ public record Topology(List<Entry> entries) {
             }
         }
         return served;
+    }
+
+    /// The slots of a master.
+    public BitSet slotsOf(ClusterServer master) {
+        return new Topology(entries.stream()
+                        .filter(entry -> entry.address().equals(master.address()))
+                        .toList())
+                .servedSlots();
     }
 
     /// The address of the master for each range of slots, in order. Equal for two nodes if they agree.
