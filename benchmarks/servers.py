@@ -153,11 +153,7 @@ class Server:
         return cpu_seconds(self.process.pid)
 
     def rss_bytes(self):
-        with open("/proc/%d/status" % self.process.pid, encoding="ascii") as status:
-            for line in status:
-                if line.startswith("VmRSS:"):
-                    return int(line.split()[1]) * 1024
-        return 0
+        return rss_bytes(self.process.pid)
 
     def info(self, field):
         with Resp(self.port) as resp:
@@ -172,6 +168,15 @@ def cpu_seconds(pid):
     with open("/proc/%d/stat" % pid, encoding="ascii") as stat:
         fields = stat.read().rsplit(")", 1)[1].split()
     return int(fields[11]) / TICKS, int(fields[12]) / TICKS
+
+
+def rss_bytes(pid):
+    """The resident memory of a process."""
+    with open("/proc/%d/status" % pid, encoding="ascii") as status:
+        for line in status:
+            if line.startswith("VmRSS:"):
+                return int(line.split()[1]) * 1024
+    return 0
 
 
 def redpoll():
