@@ -36,10 +36,8 @@ final class DefaultClients implements AutoCloseable {
     /// The pause after each key, so that the servers get enough processor time.
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /// redis-cli moves the first slots of a shard. Half of the keys are in so many first slots of the two shards.
+    /// The tools move the first slots of a shard. Half of the keys are in so many first slots of the first shard.
     private static final int FIRST_SLOTS = 15;
-
-    private static final int SHARD_SLOTS = 8192;
 
     private record Script(String name, Process process, Path output) {}
 
@@ -84,7 +82,7 @@ final class DefaultClients implements AutoCloseable {
     private static List<String> keys(String client) {
         var inFirstSlots = Stream.iterate(0, i -> i + 1)
                 .map(i -> client + ":first:" + i)
-                .filter(key -> Slice.of(key).slot() % SHARD_SLOTS < FIRST_SLOTS);
+                .filter(key -> Slice.of(key).slot() < FIRST_SLOTS);
         var anywhere = Stream.iterate(0, i -> i + 1).map(i -> client + ":" + i);
         return Stream.concat(inFirstSlots.limit(KEYS / 2), anywhere.limit(KEYS / 2))
                 .toList();
