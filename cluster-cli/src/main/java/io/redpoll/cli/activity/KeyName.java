@@ -28,6 +28,11 @@ public record KeyName(String shown, String id) {
         } catch (CharacterCodingException binary) {
             // shown with escapes
         }
+        return quoted(bytes);
+    }
+
+    /// The bytes between double quotes, with escapes for all that are not printable ASCII.
+    public static String quoted(byte[] bytes) {
         var escaped = new StringBuilder("\"");
         for (byte each : bytes) {
             int value = each & 0xff;

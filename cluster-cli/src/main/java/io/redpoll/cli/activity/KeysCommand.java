@@ -3,7 +3,8 @@ package io.redpoll.cli.activity;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.activity.HotKeys.HotKey;
-import io.redpoll.cli.activity.LargeKeys.LargeKey;
+import io.redpoll.cli.activity.KeyScan.Order;
+import io.redpoll.cli.activity.KeyScan.ScannedKey;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
@@ -73,13 +74,13 @@ public final class KeysCommand implements Callable<Integer> {
             if (kind.isHot()) {
                 show(HotKeys.search(view, options.credentials(), count, Duration.ofSeconds(seconds)));
             } else {
-                show(LargeKeys.search(view, options.credentials(), count, this::progress));
+                show(KeyScan.search(view, options.credentials(), Order.LARGEST, count, this::progress));
             }
             return 0;
         }
     }
 
-    private void progress(long scanned, List<LargeKey> found) {
+    private void progress(long scanned, List<ScannedKey> found) {
         if (!options.isJson()) {
             terminal.progress("%s keys examined".formatted(Terminal.figure(scanned)));
         }
@@ -104,7 +105,7 @@ public final class KeysCommand implements Callable<Integer> {
         table.print(terminal);
     }
 
-    private void show(LargeKeys.Found found) {
+    private void show(KeyScan.Found found) {
         if (options.isJson()) {
             Json.print(terminal, json(found));
             return;
@@ -141,22 +142,27 @@ public final class KeysCommand implements Callable<Integer> {
                 .put(unit, key.cost()));
     }
 
-    public static ObjectNode json(LargeKeys.Found found) {
+    public static ObjectNode json(KeyScan.Found found) {
         var root = Json.object().put("refused", found.refused());
         root.set("keys", json(found.keys()));
         found.silent().addTo(root);
         return root;
     }
 
-    public static ArrayNode json(List<LargeKey> keys) {
+    public static ArrayNode json(List<ScannedKey> keys) {
         var list = Json.object().putArray("keys");
-        keys.forEach(key -> list.addObject()
-                .put("key", key.key().shown())
-                .put("id", key.key().id())
-                .put("node", key.node().toString())
-                .put("type", key.type())
-                .put("bytes", key.bytes())
-                .put("ttlMs", key.ttlMs()));
+        for (var key : keys) {
+            var json = list.addObject()
+                    .put("key", key.key().shown())
+                    .put("id", key.key().id())
+                    .put("node", key.node().toString())
+                    .put("type", key.type())
+                    .put("bytes", key.bytes())
+                    .put("ttlMs", key.ttlMs());
+            if (key.rank() < 0) {
+                json.put("expiresAt", -key.rank());
+            }
+        }
         return list;
     }
 }

@@ -88,11 +88,23 @@ public final class BackupCommand implements Callable<Integer> {
     @Option(names = "--attempts", paramLabel = "N", description = "The number of attempts (default: ${DEFAULT-VALUE}).")
     private int attempts = 5;
 
+    @Option(names = "--dry-run", description = "Show the plan and change nothing.")
+    private boolean isDryRun;
+
     @Mixin
     private ClusterOptions options = new ClusterOptions();
 
     public BackupCommand(Terminal terminal) {
         this.terminal = terminal;
+    }
+
+    /// The same as `backup --to TO --keep KEEP`.
+    public BackupCommand(Terminal terminal, ClusterOptions options, Path to, int keep, boolean isDryRun) {
+        this(terminal);
+        this.options = options;
+        this.to = to;
+        this.keep = keep;
+        this.isDryRun = isDryRun;
     }
 
     /// A shard that has begun its snapshot and has not sent it yet.
@@ -104,6 +116,10 @@ public final class BackupCommand implements Callable<Integer> {
     public Integer call() {
         if (keep != null && keep < 1) {
             throw new OperatorException("--keep must be at least 1: this backup is one of them");
+        }
+        if (isDryRun) {
+            showPlan();
+            return 0;
         }
         var series = keep == null ? null : new BackupSeries(to, keep, Instant.now());
         var place = series == null ? to : series.unfinished();
@@ -123,6 +139,22 @@ public final class BackupCommand implements Callable<Integer> {
                 done(manifest, series.finish(), series.removeOldest());
             }
             return 0;
+        }
+    }
+
+    private void showPlan() {
+        try (var channels = new RpcChannels(options.credentials())) {
+            int shards = options.map(seed.address(), channels).getShardsCount();
+            if (options.isJson()) {
+                Json.print(terminal, Json.object().put("directory", to.toString()).put("shards", shards));
+                return;
+            }
+            terminal.line("All masters pause writes for at most %d ms.".formatted(holdMs));
+            terminal.line("The data of %d shards is copied to %s%s."
+                    .formatted(shards, keep == null ? "" : "a new directory in ", to));
+            if (keep != null) {
+                terminal.line("The last %d backups there are kept, and older ones are deleted.".formatted(keep));
+            }
         }
     }
 

@@ -43,8 +43,13 @@ public final class ClusterOptions {
 
     /// The same options with the credentials of another user.
     public ClusterOptions with(Credentials others) {
+        return of(others, sentinels);
+    }
+
+    /// Options for a command that is not started from the command line.
+    public static ClusterOptions of(Credentials credentials, List<NodeAddress> sentinels) {
         var options = new ClusterOptions();
-        options.credentials = others;
+        options.credentials = credentials;
         options.sentinels = sentinels;
         return options;
     }

@@ -218,10 +218,13 @@ public final class RespClient implements AutoCloseable {
     ///
     /// Closing this client closes the socket.
     public Socket handOver(List<String> words) {
+        return handOver(words.stream().map(word -> word.getBytes(StandardCharsets.UTF_8)).toArray(byte[][]::new));
+    }
+
+    /// Like [#handOver(List)], but the arguments may be binary.
+    public Socket handOver(byte[]... words) {
         try {
-            send(words.stream()
-                    .map(word -> word.getBytes(StandardCharsets.UTF_8))
-                    .toArray(byte[][]::new));
+            send(words);
             connection.getMany(0); // sends all buffered commands
             return Objects.requireNonNull(sockets.socket);
         } catch (JedisConnectionException e) {

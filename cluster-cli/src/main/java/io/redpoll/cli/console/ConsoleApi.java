@@ -7,7 +7,8 @@ import io.redpoll.cli.activity.CommandLog;
 import io.redpoll.cli.activity.CommandLog.Reason;
 import io.redpoll.cli.activity.HotKeys;
 import io.redpoll.cli.activity.KeysCommand;
-import io.redpoll.cli.activity.LargeKeys;
+import io.redpoll.cli.activity.KeyScan;
+import io.redpoll.cli.activity.KeyScan.Order;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
@@ -21,21 +22,34 @@ import java.util.Set;
 
 /// Handles the requests of the console's web pages: reads, event streams and changes.
 final class ConsoleApi {
-    private static final Set<String> STREAMS = Set.of("overview", "activity", "large-keys");
+    private static final Set<String> STREAMS = Set.of("overview", "activity", "large-keys", "expiring-keys", "monitor", "operation");
     private static final int KEYS_COUNT = 20;
     private static final int COMMANDS_COUNT = 100;
-    private static final int HOT_SECONDS_MAX = 60;
+    private static final int WATCH_SECONDS_MAX = 60;
 
     private final Sessions sessions;
+    private final Operations operations;
     private final boolean isReadOnly;
 
     /// Sends server-sent events (SSE) to the browser.
     interface Events {
         void send(JsonNode event) throws IOException;
+
+        /// For the progress of a search, which must end if nobody waits for its result.
+        ///
+        /// @throws OperatorException if the browser has closed the connection
+        default void sendOrCancel(JsonNode event) {
+            try {
+                send(event);
+            } catch (IOException closed) {
+                throw new OperatorException("the browser has closed the page");
+            }
+        }
     }
 
-    ConsoleApi(ClusterAccess cluster, boolean isReadOnly) {
+    ConsoleApi(ClusterAccess cluster, OperationLimits limits, boolean isReadOnly) {
         sessions = new Sessions(cluster);
+        operations = new Operations(cluster, limits);
         this.isReadOnly = isReadOnly;
     }
 
@@ -47,22 +61,32 @@ final class ConsoleApi {
         return switch (name) {
             case "session" ->
                 object().put("user", session.user).put("token", session.token).put("readOnly", isReadOnly);
-            case "hot-keys" -> hotKeys(session, Integer.parseInt(query.getOrDefault("seconds", "5")));
+            case "hot-keys" -> hotKeys(session, seconds(query));
             case "slow-commands" -> commands(session, Reason.SLOW);
             case "large-commands" -> commands(session, Reason.LARGE_REQUEST, Reason.LARGE_REPLY);
             case "clients" -> new ClientList(session).json();
+            case "subscriptions" -> NodeReports.subscriptions(session);
+            case "acl-log" -> NodeReports.aclLog(session);
+            case "slots" -> NodeReports.slots(session, query.getOrDefault("by", "key-count"));
+            case "command-docs" -> CommandDocs.json(session);
             case "keys" -> new KeyBrowser(session).find(query.getOrDefault("pattern", ""), query.get("cursor"));
             case "key" -> new KeyBrowser(session).show(query.getOrDefault("id", ""), query.getOrDefault("from", ""));
             default -> throw new OperatorException("there is no page " + name);
         };
     }
 
-    private static JsonNode hotKeys(Session session, int seconds) {
-        if (seconds < 1 || seconds > HOT_SECONDS_MAX) {
-            throw new OperatorException("hot keys can be watched for 1 to " + HOT_SECONDS_MAX + " seconds");
+    /// How long commands are to be watched.
+    private static Duration seconds(Map<String, String> query) {
+        int seconds = Integer.parseInt(query.getOrDefault("seconds", "5"));
+        if (seconds < 1 || seconds > WATCH_SECONDS_MAX) {
+            throw new OperatorException("commands can be watched for 1 to " + WATCH_SECONDS_MAX + " seconds");
         }
+        return Duration.ofSeconds(seconds);
+    }
+
+    private static JsonNode hotKeys(Session session, Duration time) {
         return KeysCommand.json(
-                HotKeys.search(session.monitor.view(), session.credentials, KEYS_COUNT, Duration.ofSeconds(seconds)));
+                HotKeys.search(session.monitor.view(), session.credentials, KEYS_COUNT, time));
     }
 
     private static JsonNode commands(Session session, Reason... reasons) {
@@ -80,7 +104,10 @@ final class ConsoleApi {
             case "overview" -> overview(session, events);
             case "activity" ->
                 activity(session, query.getOrDefault("of", ""), "day".equals(query.get("range")), events);
-            default -> largeKeys(session, events);
+            case "large-keys" -> scan(session, Order.LARGEST, events);
+            case "expiring-keys" -> scan(session, Order.FIRST_TO_EXPIRE, events);
+            case "monitor" -> new CommandSampler(session).run(query.getOrDefault("node", ""), seconds(query), events);
+            default -> operations.follow(session, events);
         }
     }
 
@@ -124,26 +151,28 @@ final class ConsoleApi {
                 : List.of(view.find(of).getId());
     }
 
-    private static void largeKeys(Session session, Events events) throws IOException {
-        var found = LargeKeys.search(session.monitor.view(), session.credentials, KEYS_COUNT, (scanned, keys) -> {
+    private static void scan(Session session, Order order, Events events) throws IOException {
+        var found = KeyScan.search(session.monitor.view(), session.credentials, order, KEYS_COUNT, (scanned, keys) -> {
+            session.use();
             var event = object().put("scanned", scanned);
             event.set("keys", KeysCommand.json(keys));
-            try {
-                events.send(event);
-            } catch (IOException closed) {
-                throw new OperatorException("the browser has closed the page");
-            }
+            events.sendOrCancel(event);
         });
         events.send(KeysCommand.json(found).put("done", true));
     }
 
     JsonNode change(Session session, String name, JsonNode body) {
+        if (name.equals("command")) {
+            return new CommandLine(session, isReadOnly).run(body); // refuses only what changes something
+        }
         if (isReadOnly) {
             throw new OperatorException("the console was started with --read-only");
         }
         return switch (name) {
             case "failover" -> failover(session, body.path("node").asText());
-            case "change-key" -> new KeyBrowser(session).change(body);
+            case "change-key" -> new KeyEditor(session).change(body);
+            case "plan" -> operations.plan(session, body);
+            case "operate" -> operations.start(session, body);
             default -> throw new OperatorException("unknown change: " + name);
         };
     }

@@ -54,6 +54,9 @@ public final class ConsoleCommand implements Callable<Integer> {
     private boolean isQuiet;
 
     @Mixin
+    private OperationLimits limits = new OperationLimits();
+
+    @Mixin
     private ClusterOptions options = new ClusterOptions();
 
     public ConsoleCommand(Terminal terminal) {
@@ -68,7 +71,7 @@ public final class ConsoleCommand implements Callable<Integer> {
         } catch (OperatorException e) {
             terminal.line("The cluster does not answer without a login: " + e.getMessage());
         }
-        try (var server = new ConsoleServer(bind, port, hosts, new ConsoleApi(cluster, isReadOnly))) {
+        try (var server = new ConsoleServer(bind, port, hosts, new ConsoleApi(cluster, limits, isReadOnly))) {
             terminal.line("The console is at " + server.url() + " (Ctrl-C ends it)");
             if (!isQuiet && terminal.isInteractive()) {
                 open(server.url());

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 
 /// Samples of all nodes in a ring buffer: when it is full, a new sample replaces the oldest one. Safe for any thread.
 ///
@@ -51,14 +52,14 @@ final class History {
         for (long i = first; i < count; i++) {
             times.add(timesMs[(int) (i % timesMs.length)] / 1000);
         }
+        var wanted = nodes.stream().map(byNode::get).filter(Objects::nonNull).toList();
         for (int metric = 0; metric < METRICS.length; metric++) {
             var column = json.putArray(METRICS[metric].jsonName());
             for (long i = first; i < count; i++) {
                 int place = (int) (i % timesMs.length) * METRICS.length + metric;
                 double value = 0;
-                for (var node : nodes) {
-                    var values = byNode.get(node);
-                    value = values == null ? value : METRICS[metric].combined(value, values[place]);
+                for (var values : wanted) {
+                    value = METRICS[metric].combined(value, values[place]);
                 }
                 if (Double.isNaN(value)) {
                     column.addNull();

@@ -1,5 +1,6 @@
 package io.redpoll.cli.console;
 
+import static io.redpoll.cli.console.Replies.shown;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -11,21 +12,21 @@ import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
-import io.redpoll.proto.cluster.SlotRanges;
-import io.redpoll.proto.rpc.ShardEntry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.util.JedisClusterCRC16;
 
-/// Finds keys, and shows and changes their values. Each command returns a small part, so none blocks a node.
+/// Finds keys, and shows their values. Each command returns a small part, so none blocks a node.
 final class KeyBrowser {
     private static final int TIMEOUT_MS = 5_000;
     private static final int FOUND_MAX = 100;
     private static final int PART = 100;
     private static final String NO_ACCESS = "no access";
     private static final int TEXT_PART = 16 << 10;
+
+    /// So many pending entries are shown for a group, and for so many groups.
+    private static final int PENDING_MAX = 20;
 
     /// A search returns after this time, even if it has found nothing, and continues with the next request.
     private static final long SEARCH_NS = 500_000_000;
@@ -42,7 +43,7 @@ final class KeyBrowser {
     /// @param cursor the cursor from the previous reply; null for the first keys
     JsonNode find(String wanted, @Nullable String cursor) {
         long beganNs = System.nanoTime();
-        var masters = masters();
+        var masters = Nodes.masters(session.monitor.view());
         var place = cursor == null ? new String[] {"0", "0"} : cursor.split("-", 2);
         int shard = Integer.parseInt(place[0]);
         var position = place[1];
@@ -95,29 +96,12 @@ final class KeyBrowser {
                 .put("bytes", replies.get(2) instanceof Long bytes ? bytes : 0);
     }
 
-    private List<String> masters() {
-        return session.monitor.view().map().getShardsList().stream()
-                .filter(shard -> shard.getSlotsCount() > 0)
-                .map(ShardEntry::getMaster)
-                .toList();
-    }
-
-    private RespClient masterOf(byte[] key) {
-        int slot = JedisClusterCRC16.getSlot(key);
-        var view = session.monitor.view();
-        return view.map().getShardsList().stream()
-                .filter(shard -> SlotRanges.of(shard.getSlotsList()).get(slot))
-                .findFirst()
-                .map(shard -> new RespClient(view.address(shard.getMaster()), session.credentials))
-                .orElseThrow(() -> new OperatorException("slot " + slot + " has no master"));
-    }
-
     /// A key with a part of its value.
     ///
     /// @param from the position at which the part begins, taken from the previous reply; empty for the beginning
     JsonNode show(String id, String from) {
         var key = KeyName.ofId(id);
-        try (var resp = masterOf(key)) {
+        try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = summary(resp, key);
             root.put("node", resp.address().toString());
             switch (root.get("type").asText()) {
@@ -183,12 +167,25 @@ final class KeyBrowser {
         for (int i = 0; i + width <= elements.size(); i += width) {
             var row = rows.addArray();
             for (int j = 0; j < width; j++) {
-                row.add(shown(elements.get(i + j)));
+                row.add(cell((byte[]) elements.get(i + j)));
             }
         }
     }
 
-    /// The entries, and the groups with the number of their pending entries.
+    /// An element as text, or with escapes if it is binary. Only the beginning of a long one is sent; it has no `id`,
+    /// so it cannot be changed.
+    private static ObjectNode cell(byte[] element) {
+        if (element.length > TEXT_PART) {
+            return Json.object().put("text", KeyName.shown(Arrays.copyOf(element, TEXT_PART)) + "…");
+        }
+        var name = KeyName.of(element);
+        return Json.object()
+                .put("text", name.shown())
+                .put("id", name.id())
+                .put("quoted", !name.shown().equals(new String(element, UTF_8)));
+    }
+
+    /// The entries, the groups, and their oldest pending entries.
     private static void stream(RespClient resp, byte[] key, String from, ObjectNode to) {
         to.put("length", number(resp, "XLEN", key));
         var first = from.isEmpty() ? "-" : "(" + from;
@@ -196,17 +193,20 @@ final class KeyBrowser {
         var rows = to.putArray("rows");
         for (var each : entries) {
             var entry = (List<?>) each;
-            rows.addArray().add(shown(entry.getFirst())).add(joined((List<?>) entry.getLast()));
+            rows.addArray().add(cell((byte[]) entry.getFirst())).add(cell(joined((List<?>) entry.getLast()).getBytes(UTF_8)));
         }
         if (entries.size() == PART) {
             to.put("next", shown(((List<?>) entries.getLast()).getFirst()));
         }
         var groups = to.putArray("groups");
+        var pending = to.putArray("pending");
         for (var each : (List<?>) require(resp, "XINFO", "GROUPS", key)) {
-            var group = groups.addObject();
-            var fields = (List<?>) each;
-            for (int i = 0; i + 1 < fields.size(); i += 2) {
-                group.put(shown(fields.get(i)), shown(fields.get(i + 1)));
+            groups.add(Replies.fields((List<?>) each));
+            if (groups.size() <= PENDING_MAX && ((List<?>) each).get(1) instanceof byte[] group) {
+                for (var entry : (List<?>) require(resp, "XPENDING", key, group, "-", "+", PENDING_MAX)) {
+                    var row = pending.addArray().add(shown(group));
+                    ((List<?>) entry).forEach(field -> row.add(shown(field)));
+                }
             }
         }
     }
@@ -220,37 +220,6 @@ final class KeyBrowser {
         return text.toString();
     }
 
-    private static String shown(@Nullable Object element) {
-        return element instanceof byte[] bytes ? KeyName.shown(bytes) : String.valueOf(element);
-    }
-
-    /// Changes the text of a key, or deletes it.
-    JsonNode change(JsonNode body) {
-        var key = KeyName.ofId(body.path("id").asText());
-        try (var resp = masterOf(key)) {
-            var done = switch (body.path("change").asText()) {
-                case "text" -> replace(resp, key, body);
-                case "delete" -> require(resp, "UNLINK", key);
-                default -> throw new OperatorException("unknown change");
-            };
-            return Json.object().put("reply", shown(done));
-        }
-    }
-
-    /// Stores a new string value, unless somebody else has changed the value since the user saw it.
-    private static Object replace(RespClient resp, byte[] key, JsonNode body) {
-        if (!body.path("text").isTextual() || !body.path("old").isTextual()) {
-            throw new OperatorException("the new or the old text is missing");
-        }
-        var text = body.path("text").asText().getBytes(UTF_8);
-        var old = body.path("old").asText().getBytes(UTF_8);
-        var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.words("SET", key, text, "IFEQ", old, "KEEPTTL")));
-        if (reply == null) {
-            throw new OperatorException("the value was changed meanwhile: load it again");
-        }
-        return Replies.require(reply instanceof byte[] ok ? new String(ok, UTF_8) : reply);
-    }
-
     private static long number(RespClient resp, Object... words) {
         return require(resp, words) instanceof Long number ? number : 0;
     }
@@ -259,12 +228,9 @@ final class KeyBrowser {
     ///
     /// @throws OperatorException if the node refuses, or if the reply is nil
     private static Object require(RespClient resp, Object... words) {
-        var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.words(words)));
+        var reply = Replies.of(resp, words);
         if (reply == null) {
             throw new OperatorException("the key does not exist any more");
-        }
-        if (reply instanceof String error) {
-            Replies.require(error);
         }
         return reply;
     }

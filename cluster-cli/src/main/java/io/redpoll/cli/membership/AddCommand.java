@@ -50,6 +50,9 @@ public final class AddCommand implements Callable<Integer> {
                     + ClusterOptions.USUAL_NODE + ").")
     private @Nullable NodeAddress to;
 
+    @Option(names = "--dry-run", description = "Check the node, show the plan and change nothing.")
+    private boolean isDryRun;
+
     @Mixin
     private ClusterReadyWaiter serving = new ClusterReadyWaiter();
 
@@ -60,6 +63,16 @@ public final class AddCommand implements Callable<Integer> {
         this.terminal = terminal;
     }
 
+    /// @param replicaOf a node of the shard that it joins; null for a new shard
+    public AddCommand(
+            Terminal terminal, ClusterOptions options, NodeAddress address, @Nullable String replicaOf, boolean isDryRun) {
+        this(terminal);
+        this.options = options;
+        this.address = address;
+        this.replicaOf = replicaOf;
+        this.isDryRun = isDryRun;
+    }
+
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
@@ -68,9 +81,26 @@ public final class AddCommand implements Callable<Integer> {
             var master = replicaOf == null
                     ? null
                     : sentinels.view().requireShardOf(replicaOf).getMaster();
-            var id = new Membership(options.credentials(), channels, sentinels).add(address, master, serving);
+            var membership = new Membership(options.credentials(), channels, sentinels);
+            if (isDryRun) {
+                var view = sentinels.view();
+                showPlan(view, membership.identify(view, address, master).getId(), master);
+                return 0;
+            }
+            var id = membership.add(address, master, serving);
             done(sentinels.view(), id);
             return 0;
+        }
+    }
+
+    private void showPlan(ClusterView view, String id, @Nullable String master) {
+        if (options.isJson()) {
+            Json.print(terminal, Json.object().put("id", id).put("role", master == null ? "master" : "replica"));
+        } else if (master == null) {
+            terminal.line(address + " becomes the master of a new shard. It has no slots until you rebalance.");
+        } else {
+            terminal.line("%s becomes a replica of %s in %s, and copies its data."
+                    .formatted(address, view.address(master), view.requireShardOf(master).getName()));
         }
     }
 

@@ -38,7 +38,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     String add(NodeAddress address, @Nullable String master, ClusterReadyWaiter serving) {
         var newNodes = new NewNodes(credentials, channels);
         var before = new ClusterView(sentinels.map(), Map.of(), Map.of());
-        var node = newNodes.identify(address, id -> isAdded(before, id, master));
+        var node = identify(before, address, master);
         if (before.shardOf(node.getId()) == null) {
             if (master == null) {
                 copyFunctions(before, address);
@@ -65,6 +65,13 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
                                     .formatted(address, master == null ? "lead" : "have all data of its shard")
                             + "; --timeout makes it wait longer");
         }
+    }
+
+    /// Asks a node who it is.
+    ///
+    /// @throws OperatorException if it cannot be [added][#add]
+    NodeEntry identify(ClusterView cluster, NodeAddress address, @Nullable String master) {
+        return new NewNodes(credentials, channels).identify(address, id -> isAdded(cluster, id, master));
     }
 
     /// Gives a new master the functions of the cluster, which must be on every master.

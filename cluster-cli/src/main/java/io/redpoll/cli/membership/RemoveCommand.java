@@ -1,5 +1,6 @@
 package io.redpoll.cli.membership;
 
+import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.slots.MoveOptions;
@@ -8,6 +9,7 @@ import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.proto.cluster.SlotPlan;
+import io.redpoll.proto.rpc.NodeEntry;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -37,6 +39,12 @@ public final class RemoveCommand implements Callable<Integer> {
         this.terminal = terminal;
     }
 
+    public RemoveCommand(Terminal terminal, MoveOptions options, String node) {
+        this(terminal);
+        this.options = options;
+        this.node = node;
+    }
+
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.cluster().credentials())) {
@@ -58,12 +66,30 @@ public final class RemoveCommand implements Callable<Integer> {
                 }
             }
             if (options.isDryRun()) {
+                if (!options.cluster().isJson()) {
+                    showPlan(view, leaving, isLast);
+                }
                 return 0;
             }
             var membership = new Membership(options.cluster().credentials(), channels, sentinels);
             done(NodeAddress.of(leaving), membership.remove(view, leaving));
             return 0;
         }
+    }
+
+    private void showPlan(ClusterView view, NodeEntry leaving, boolean isLast) {
+        var address = NodeAddress.of(leaving);
+        var shard = view.shardOf(leaving.getId());
+        if (shard != null && isLast) {
+            terminal.line("%s is the last node of %s, so the shard is removed.".formatted(address, shard.getName()));
+        } else if (shard != null && view.isMaster(leaving.getId())) {
+            terminal.line("%s hands %s over to a replica.".formatted(address, shard.getName()));
+        }
+        if (shard != null && shard.getReplicasCount() == 1) {
+            terminal.line("%s %s will have no replica."
+                    .formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), shard.getName()));
+        }
+        terminal.line(address + " leaves the cluster and deletes its data.");
     }
 
     private void done(NodeAddress address, @Nullable String notReset) {

@@ -39,6 +39,15 @@ public final class MoveOptions {
     @Mixin
     private ClusterOptions options = new ClusterOptions();
 
+    /// Options for a command that is not started from the command line. It does not ask for confirmation.
+    public static MoveOptions of(ClusterOptions cluster, boolean isDryRun) {
+        var moves = new MoveOptions();
+        moves.approval = Approval.given();
+        moves.isDryRun = isDryRun;
+        moves.options = cluster;
+        return moves;
+    }
+
     public ClusterOptions cluster() {
         return options;
     }

@@ -42,7 +42,8 @@ public final class RebalanceCommand implements Callable<Integer> {
     @Mixin
     private SeedNode seed = new SeedNode();
 
-    enum Measure {
+    /// What is distributed evenly.
+    public enum Measure {
         SLOTS,
         KEYS,
         BYTES,
@@ -63,6 +64,12 @@ public final class RebalanceCommand implements Callable<Integer> {
 
     public RebalanceCommand(Terminal terminal) {
         this.terminal = terminal;
+    }
+
+    public RebalanceCommand(Terminal terminal, MoveOptions options, Measure by) {
+        this(terminal);
+        this.options = options;
+        this.by = by;
     }
 
     @Override

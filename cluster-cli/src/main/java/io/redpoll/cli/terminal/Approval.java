@@ -9,6 +9,13 @@ public final class Approval {
             description = "Do not ask for confirmation.")
     private boolean isGiven;
 
+    /// The same as `--yes`.
+    public static Approval given() {
+        var approval = new Approval();
+        approval.isGiven = true;
+        return approval;
+    }
+
     /// Asks the question; returns whether the answer is yes. If not, prints that nothing was changed.
     public boolean isGiven(Terminal terminal, String question) {
         if (isGiven || terminal.confirms(question)) {

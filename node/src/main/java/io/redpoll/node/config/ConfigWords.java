@@ -1,6 +1,7 @@
 package io.redpoll.node.config;
 
 import java.io.ByteArrayOutputStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -14,15 +15,28 @@ import org.jspecify.annotations.Nullable;
 /// bytes of a text in UTF-8.
 public final class ConfigWords {
     private final String line;
+    private final Charset charset;
     private int at;
 
-    private ConfigWords(String line) {
+    private ConfigWords(String line, Charset charset) {
         this.line = line;
+        this.charset = charset;
     }
 
     /// The words, or null if a quote is not closed or is followed by more of a word.
     public static @Nullable List<String> split(String line) {
-        var words = new ConfigWords(line);
+        return split(line, StandardCharsets.UTF_8);
+    }
+
+    /// Like [#split(String)], for words that may be binary: each `\xHH` is one byte, and all other text is UTF-8.
+    public static @Nullable List<byte[]> splitBytes(String line) {
+        var bytes = StandardCharsets.ISO_8859_1;
+        var words = split(new String(line.getBytes(StandardCharsets.UTF_8), bytes), bytes);
+        return words == null ? null : words.stream().map(word -> word.getBytes(bytes)).toList();
+    }
+
+    private static @Nullable List<String> split(String line, Charset charset) {
+        var words = new ConfigWords(line, charset);
         var found = new ArrayList<String>();
         while (words.skipBlanks()) {
             var word = words.next();
@@ -119,7 +133,7 @@ public final class ConfigWords {
         for (; isByte(); at += 4) {
             bytes.write(HexFormat.fromHexDigits(line, at + 2, at + 4));
         }
-        return bytes.toString(StandardCharsets.UTF_8);
+        return bytes.toString(charset);
     }
 
     private char escaped() {

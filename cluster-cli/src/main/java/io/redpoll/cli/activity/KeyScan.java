@@ -11,7 +11,6 @@ import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.StatusReply;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -23,9 +22,9 @@ import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the keys that use the most memory, with SCAN and a MEMORY USAGE for every key. Asks a replica of each shard if
-/// there is one, so that the clients of the masters are not affected.
-public final class LargeKeys {
+/// Finds the keys that use the most memory or expire first, with SCAN and one command for every key. Asks a replica of
+/// each shard if there is one, so that the clients of the masters are not affected.
+public final class KeyScan {
     /// Number of keys that one SCAN returns. The node runs the commands for these keys in groups, and serves its other
     /// clients in between.
     private static final String BATCH = "256";
@@ -34,42 +33,51 @@ public final class LargeKeys {
     private static final String SAMPLES = "5";
 
     private static final int TIMEOUT_MS = 10_000;
-    private static final Comparator<LargeKey> BY_SIZE = Comparator.comparingLong(LargeKey::bytes);
+    private static final Comparator<ScannedKey> BY_RANK = Comparator.comparingLong(ScannedKey::rank);
+
+    /// Which keys are wanted.
+    public enum Order {
+        LARGEST,
+        FIRST_TO_EXPIRE
+    }
 
     /// A key and its size.
     ///
     /// @param ttlMs −1 if the key does not expire
-    public record LargeKey(KeyName key, NodeAddress node, String type, long bytes, long ttlMs) {}
+    /// @param rank the size in bytes or the negated time of expiry, depending on the [Order]
+    public record ScannedKey(KeyName key, NodeAddress node, String type, long bytes, long ttlMs, long rank) {}
 
     /// The result of a search.
     ///
-    /// @param keys the largest first
+    /// @param keys the highest rank first
     /// @param refused the number of keys that the user is not allowed to read, or that have just moved to another
     ///     shard
-    public record Found(List<LargeKey> keys, long refused, SilentNodes silent) {}
+    public record Found(List<ScannedKey> keys, long refused, SilentNodes silent) {}
 
     /// Error replies that concern only one key, so the search continues with the next key.
     private static final Pattern REFUSED_KEY =
             Pattern.compile("\\(error\\) (NOPERM .* (access a key|one of the keys .*)|(MOVED|ASK|TRYAGAIN) .*)");
 
     private final Credentials credentials;
+    private final Order order;
     private final int count;
     private final AtomicLong scanned = new AtomicLong();
     private final AtomicLong refused = new AtomicLong();
     private final Set<NodeAddress> silent = ConcurrentHashMap.newKeySet();
-    private final PriorityQueue<LargeKey> largest = new PriorityQueue<>(BY_SIZE);
+    private final PriorityQueue<ScannedKey> best = new PriorityQueue<>(BY_RANK);
 
-    private LargeKeys(Credentials credentials, int count) {
+    private KeyScan(Credentials credentials, Order order, int count) {
         this.credentials = credentials;
+        this.order = order;
         this.count = count;
     }
 
-    /// Examines all keys, and returns the largest ones.
+    /// Examines all keys, and returns the first ones in this order.
     ///
-    /// @param progress called once a second with the number of keys so far and the largest of them
+    /// @param progress called once a second with the number of keys so far and the result for them
     public static Found search(
-            ClusterView view, Credentials credentials, int count, BiConsumer<Long, List<LargeKey>> progress) {
-        var search = new LargeKeys(credentials, count);
+            ClusterView view, Credentials credentials, Order order, int count, BiConsumer<Long, List<ScannedKey>> progress) {
+        var search = new KeyScan(credentials, order, count);
         try (var tasks = new Tasks<Boolean>()) {
             for (var shard : view.map().getShardsList()) {
                 if (shard.getSlotsCount() > 0) {
@@ -97,8 +105,8 @@ public final class LargeKeys {
         return replica != null && replica.getLinkUp() && replica.getCaughtUp();
     }
 
-    private synchronized List<LargeKey> found() {
-        return largest.stream().sorted(BY_SIZE.reversed()).toList();
+    private synchronized List<ScannedKey> found() {
+        return best.stream().sorted(BY_RANK.reversed()).toList();
     }
 
     private boolean scan(NodeAddress node) {
@@ -125,48 +133,62 @@ public final class LargeKeys {
 
     private void measure(RespClient resp, List<byte[]> keys) {
         for (var key : keys) {
-            resp.send(word("MEMORY"), word("USAGE"), key, word("SAMPLES"), word(SAMPLES));
+            if (order == Order.LARGEST) {
+                sendMemoryUsage(resp, key);
+            } else {
+                resp.send(word("PEXPIRETIME"), key);
+            }
         }
-        var sizes = resp.replies(keys.size());
+        var replies = resp.replies(keys.size());
         scanned.addAndGet(keys.size());
-        long smallest = smallest();
+        long lowest = lowestRank();
         for (int i = 0; i < keys.size(); i++) {
-            if (sizes.get(i) instanceof String refusal) {
+            if (replies.get(i) instanceof String refusal) {
                 if (REFUSED_KEY.matcher(refusal).matches()) {
                     refused.incrementAndGet();
                     continue;
                 }
                 throw new OperatorException(resp.address() + ": " + refusal.replace("(error) ", ""));
             }
-            if (sizes.get(i) instanceof Long bytes && bytes > smallest) {
-                add(described(resp, keys.get(i), bytes));
+            if (replies.get(i) instanceof Long amount && amount >= 0) {
+                long rank = order == Order.LARGEST ? amount : -amount;
+                if (rank > lowest) {
+                    add(described(resp, keys.get(i), rank));
+                    lowest = lowestRank();
+                }
             }
         }
     }
 
-    /// The size that a key must exceed to be among the largest.
-    private synchronized long smallest() {
-        var last = largest.peek();
-        return last == null || largest.size() < count ? -1 : last.bytes();
+    private static void sendMemoryUsage(RespClient resp, byte[] key) {
+        resp.send(word("MEMORY"), word("USAGE"), key, word("SAMPLES"), word(SAMPLES));
     }
 
-    private synchronized void add(LargeKey key) {
-        largest.add(key);
-        if (largest.size() > count) {
-            largest.remove();
+    /// The rank that a key must exceed to be in the result.
+    private synchronized long lowestRank() {
+        var last = best.peek();
+        return last == null || best.size() < count ? Long.MIN_VALUE : last.rank();
+    }
+
+    private synchronized void add(ScannedKey key) {
+        best.add(key);
+        if (best.size() > count) {
+            best.remove();
         }
     }
 
-    private static LargeKey described(RespClient resp, byte[] key, long bytes) {
+    private static ScannedKey described(RespClient resp, byte[] key, long rank) {
         resp.send(word("TYPE"), key);
         resp.send(word("PTTL"), key);
-        List<@Nullable Object> replies = new ArrayList<>(resp.replies(2));
-        return new LargeKey(
+        sendMemoryUsage(resp, key);
+        var replies = resp.replies(3);
+        return new ScannedKey(
                 KeyName.of(key),
                 resp.address(),
                 String.valueOf(replies.getFirst()),
-                bytes,
-                replies.getLast() instanceof Long ttl ? ttl : -1);
+                replies.getLast() instanceof Long bytes ? bytes : 0,
+                replies.get(1) instanceof Long ttl ? ttl : -1,
+                rank);
     }
 
     private static byte[] word(String text) {

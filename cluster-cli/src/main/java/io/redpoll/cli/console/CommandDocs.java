@@ -1,0 +1,89 @@
+package io.redpoll.cli.console;
+
+import static io.redpoll.cli.console.Replies.field;
+import static io.redpoll.cli.console.Replies.list;
+import static io.redpoll.cli.console.Replies.shown;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.redpoll.cli.connection.Credentials;
+import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.terminal.Json;
+import io.redpoll.cli.terminal.NoAnswerException;
+import io.redpoll.cli.terminal.OperatorException;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The server's table of commands, for completion and help on the command line.
+final class CommandDocs {
+    private CommandDocs() {}
+
+    /// Runs a subcommand of COMMAND. Many users may not run it, but its replies are the same for everybody and contain
+    /// no data. So if the user is refused, the credentials of the monitor are used.
+    static @Nullable Object ask(Session session, Object... arguments) {
+        var words = Stream.concat(Stream.of("COMMAND"), Stream.of(arguments)).toArray();
+        try {
+            return ask(session, session.credentials, words);
+        } catch (OperatorException e) {
+            var others = session.monitor.credentials();
+            if (others == null || e instanceof NoAnswerException || !String.valueOf(e.getMessage()).startsWith("NOPERM")) {
+                throw e;
+            }
+            return ask(session, others, words);
+        }
+    }
+
+    private static @Nullable Object ask(Session session, Credentials credentials, Object[] words) {
+        try (var resp = new RespClient(Nodes.anyMaster(session.monitor.view()), credentials)) {
+            return Replies.of(resp, words);
+        }
+    }
+
+    /// All commands and subcommands with their summary and syntax.
+    static JsonNode json(Session session) {
+        var root = Json.object();
+        add(list(ask(session, "DOCS")), root.putArray("commands"));
+        return root;
+    }
+
+    private static void add(List<?> commands, ArrayNode to) {
+        for (int i = 0; i + 1 < commands.size(); i += 2) {
+            var docs = commands.get(i + 1);
+            var command = to.addObject()
+                    .put("name", shown(commands.get(i)).replace('|', ' ').toUpperCase(Locale.ROOT))
+                    .put("syntax", syntax(field(docs, "arguments"), " "));
+            for (var name : List.of("summary", "complexity")) {
+                command.put(name, field(docs, name) instanceof byte[] text ? shown(text) : "");
+            }
+            add(list(field(docs, "subcommands")), to);
+        }
+    }
+
+    private static String syntax(@Nullable Object arguments, String separator) {
+        return list(arguments).stream().map(CommandDocs::syntax).collect(Collectors.joining(separator));
+    }
+
+    /// An argument as in the command reference of Redis, such as `[EX seconds | KEEPTTL]`.
+    private static String syntax(Object argument) {
+        var flags = list(field(argument, "flags")).stream().map(Replies::shown).toList();
+        boolean isOptional = flags.contains("optional");
+        var token = field(argument, "token") instanceof byte[] word ? shown(word) + " " : "";
+        var value = switch (shown(field(argument, "type"))) {
+            case "pure-token" -> "";
+            case "block" -> syntax(field(argument, "arguments"), " ");
+            case "oneof" -> {
+                var choices = syntax(field(argument, "arguments"), " | ");
+                yield isOptional && token.isEmpty() ? choices : "<" + choices + ">";
+            }
+            default -> shown(field(argument, "name"));
+        };
+        var text = (token + value).strip();
+        if (flags.contains("multiple")) {
+            text += " [" + (flags.contains("multiple_token") || value.isEmpty() ? text : value) + " ...]";
+        }
+        return isOptional ? "[" + text + "]" : text;
+    }
+}

@@ -1,0 +1,102 @@
+package io.redpoll.cli.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.terminal.Json;
+import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.node.config.ConfigWords;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Runs a command that a user has typed. Each command has its own connection, so it cannot affect later ones, and
+/// closing the connection ends a command that blocks.
+final class CommandLine {
+    private static final int REPLY_BYTES_MAX = 128 << 10;
+    private static final int TIMEOUT_SECONDS = 5;
+
+    private final Session session;
+    private final boolean isReadOnly;
+
+    CommandLine(Session session, boolean isReadOnly) {
+        this.session = session;
+        this.isReadOnly = isReadOnly;
+    }
+
+    /// Returns the node and either the `reply` or a `warning`. After a warning, the request can be repeated with
+    /// `confirmed`.
+    ///
+    /// @param body has the `line` and, if the user has chosen one, the `node`
+    JsonNode run(JsonNode body) {
+        var words = ConfigWords.splitBytes(body.path("line").asText());
+        if (words == null || words.isEmpty()) {
+            throw new OperatorException(words == null ? "a quote is not closed" : "the command is missing");
+        }
+        var rules = rules(words);
+        rules.requireAllowed(isReadOnly);
+        var chosen = body.path("node").asText("");
+        var node = chosen.isEmpty() ? nodeOfKey(words) : NodeAddress.of(session.monitor.view().find(chosen));
+        var result = Json.object().put("node", node.toString());
+        var warning = rules.warning();
+        return warning == null || body.path("confirmed").asBoolean()
+                ? send(node, words, result)
+                : result.put("warning", warning);
+    }
+
+    /// Finds the command or its subcommand in the server's table.
+    private CommandRules rules(List<byte[]> words) {
+        var name = Replies.shown(words.getFirst());
+        var info = Replies.list(Replies.list(CommandDocs.ask(session, "INFO", words.getFirst())).getFirst());
+        if (info.isEmpty() || name.contains("|")) {
+            throw new OperatorException("unknown command '" + name + "'");
+        }
+        var subcommands = Replies.list(info.getLast());
+        if (words.size() > 1 && !subcommands.isEmpty()) {
+            var wanted = Replies.shown(words.get(1));
+            info = subcommands.stream()
+                    .map(Replies::list)
+                    .filter(each -> Replies.shown(each.getFirst()).equalsIgnoreCase(name + "|" + wanted))
+                    .findFirst()
+                    .orElseThrow(() -> new OperatorException("unknown subcommand '" + wanted + "'"));
+        }
+        var flags = Stream.of(info.get(2), info.get(6))
+                .flatMap(each -> Replies.list(each).stream())
+                .map(Replies::shown)
+                .toList();
+        return new CommandRules(Replies.shown(info.getFirst()), flags);
+    }
+
+    private NodeAddress nodeOfKey(List<byte[]> words) {
+        var question = new ArrayList<Object>(List.of("GETKEYS"));
+        question.addAll(words);
+        List<?> keys;
+        try {
+            keys = Replies.list(CommandDocs.ask(session, question.toArray()));
+        } catch (OperatorException noKeys) {
+            keys = List.of();
+        }
+        var view = session.monitor.view();
+        return keys.isEmpty() ? Nodes.anyMaster(view) : Nodes.masterOf(view, (byte[]) keys.getFirst());
+    }
+
+    private JsonNode send(NodeAddress node, List<byte[]> words, ObjectNode result) {
+        try (var resp = new RespClient(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
+            resp.call(List.of("READONLY")); // so that a replica serves reads
+            var reader = new BoundedReply(
+                    resp.handOver(words.toArray(byte[][]::new)).getInputStream(), REPLY_BYTES_MAX);
+            var reply = reader.read();
+            return result.put("reply", BoundedReply.text(reply))
+                    .put("failed", reply instanceof BoundedReply.Status status && status.isError())
+                    .put("cut", reader.isCut());
+        } catch (SocketTimeoutException e) {
+            throw new OperatorException("no reply from %s within %d s. A command that waits for data is cancelled; any other may still be running"
+                    .formatted(node, TIMEOUT_SECONDS));
+        } catch (IOException e) {
+            throw new OperatorException("no reply from %s: %s".formatted(node, e.getMessage()));
+        }
+    }
+}

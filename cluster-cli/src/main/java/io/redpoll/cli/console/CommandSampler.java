@@ -1,0 +1,132 @@
+package io.redpoll.cli.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.redpoll.cli.activity.SilentNodes;
+import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.terminal.Json;
+import io.redpoll.cli.terminal.NoAnswerException;
+import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.cli.terminal.Tasks;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+
+/// Shows a sample of the commands that nodes run, for a limited time.
+///
+/// MONITOR slows a busy node down. So the console disconnects from a node when it has received the commands that it
+/// wants for this second, and connects again in the next. On a node with little traffic, it sees every command.
+final class CommandSampler {
+    /// For all nodes together.
+    private static final int PER_SECOND_MAX = 200;
+
+    private static final int LINE_BYTES_MAX = 500;
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    /// How soon a thread notices that it must end.
+    private static final int READ_TIMEOUT_MS = 250;
+
+    /// The time in seconds, the database, the client and the command.
+    private static final Pattern LINE = Pattern.compile("(\\d+\\.\\d+) \\[\\d+ (\\S+)] (.*)");
+
+    private final Session session;
+    private final BlockingQueue<JsonNode> unsent = new ArrayBlockingQueue<>(2 * PER_SECOND_MAX);
+    private final Set<NodeAddress> silent = ConcurrentHashMap.newKeySet();
+    private volatile boolean isSampled;
+
+    CommandSampler(Session session) {
+        this.session = session;
+    }
+
+    /// Sends an event every second, and one with `done` at the end.
+    ///
+    /// @param node the address of a node; empty for all masters
+    void run(String node, Duration time, ConsoleApi.Events events) throws IOException {
+        var view = session.monitor.view();
+        var nodes = node.isEmpty() ? Nodes.masters(view) : List.of(view.find(node).getId());
+        long endNs = System.nanoTime() + time.toNanos();
+        try (var tasks = new Tasks<Boolean>()) {
+            for (var id : nodes) {
+                if (view.status(id) == null) {
+                    silent.add(view.address(id));
+                } else {
+                    tasks.begin(() -> watch(view.address(id), Math.max(1, PER_SECOND_MAX / nodes.size()), endNs));
+                }
+            }
+            tasks.await(() -> send(events));
+        }
+        events.send(Json.object().put("done", true));
+    }
+
+    private void send(ConsoleApi.Events events) {
+        session.use();
+        var event = Json.object().put("sampled", isSampled);
+        var commands = event.putArray("commands");
+        for (int left = unsent.size(); left > 0; left--) {
+            commands.add(unsent.remove());
+        }
+        new SilentNodes(List.copyOf(silent)).addTo(event);
+        events.sendOrCancel(event);
+    }
+
+    private boolean watch(NodeAddress node, int perSecond, long endNs) throws InterruptedException {
+        try {
+            while (System.nanoTime() - endNs < 0) {
+                Thread.sleep(readSample(node, perSecond, endNs));
+            }
+            return true;
+        } catch (IOException | NoAnswerException e) {
+            silent.add(node);
+            return false;
+        }
+    }
+
+    /// Reads commands until there are enough for one second. Returns the rest of that second.
+    private Duration readSample(NodeAddress node, int perSecond, long endNs) throws IOException {
+        try (var resp = new RespClient(node, session.credentials)) {
+            var socket = resp.handOver(List.of("MONITOR"));
+            socket.setSoTimeout(READ_TIMEOUT_MS);
+            var replies = new BoundedReply(socket.getInputStream(), LINE_BYTES_MAX);
+            long beganNs = System.nanoTime();
+            int count = 0;
+            while (System.nanoTime() - endNs < 0 && !Thread.currentThread().isInterrupted()) {
+                if (System.nanoTime() - beganNs > SECOND.toNanos()) {
+                    beganNs = System.nanoTime();
+                    count = 0;
+                }
+                if (readCommand(node, replies) && ++count == perSecond) {
+                    isSampled = true;
+                    return SECOND.minusNanos(Math.min(SECOND.toNanos(), System.nanoTime() - beganNs));
+                }
+            }
+            return Duration.ZERO;
+        }
+    }
+
+    /// Returns whether a command has arrived.
+    private boolean readCommand(NodeAddress node, BoundedReply replies) throws IOException {
+        try {
+            if (!(replies.read() instanceof BoundedReply.Status status)) {
+                throw new IOException("MONITOR has sent something other than a command");
+            }
+            if (status.isError()) {
+                throw new OperatorException(status.text());
+            }
+            var line = LINE.matcher(status.text());
+            return line.matches()
+                    && unsent.offer(Json.object()
+                            .put("time", Double.parseDouble(line.group(1)))
+                            .put("node", node.toString())
+                            .put("client", line.group(2))
+                            .put("command", line.group(3) + (replies.isCut() ? "…" : "")));
+        } catch (SocketTimeoutException idle) {
+            return false;
+        }
+    }
+}

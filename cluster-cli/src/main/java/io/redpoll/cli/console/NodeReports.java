@@ -1,0 +1,139 @@
+package io.redpoll.cli.console;
+
+import static io.redpoll.cli.console.Replies.list;
+import static io.redpoll.cli.console.Replies.shown;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.redpoll.cli.activity.SilentNodes;
+import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.terminal.Json;
+import io.redpoll.cli.terminal.NoAnswerException;
+import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.cli.terminal.Parallel;
+import io.redpoll.proto.rpc.NodeEntry;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/// Tables for which each node reports some rows: subscriptions, the ACL log, and the load of slots.
+final class NodeReports {
+    private static final int ROWS_MAX = 50;
+    private static final int SLOTS_MAX = 20;
+
+    /// Of a node's list of channels; enough for about a thousand.
+    private static final int CHANNELS_BYTES_MAX = 64 << 10;
+
+    private static final Set<String> SLOT_METRICS =
+            Set.of("key-count", "cpu-usec", "network-bytes-in", "network-bytes-out");
+
+    private NodeReports() {}
+
+    /// The channels with the most subscribers. Nodes report only the number of patterns, not their names.
+    static JsonNode subscriptions(Session session) {
+        return table(session, allNodes(session), "subscribers", ROWS_MAX, resp -> {
+            var rows = new ArrayList<ObjectNode>();
+            addChannels(session, resp, "", rows);
+            addChannels(session, resp, "SHARD", rows);
+            if (Replies.of(resp, "PUBSUB", "NUMPAT") instanceof Long patterns && patterns > 0) {
+                rows.add(Json.object().put("kind", "patterns").put("subscribers", patterns));
+            }
+            return rows;
+        });
+    }
+
+    private static void addChannels(Session session, RespClient resp, String prefix, List<ObjectNode> to) {
+        var words = new ArrayList<Object>(List.of("PUBSUB", prefix + "NUMSUB"));
+        words.addAll(channels(session, resp.address(), prefix + "CHANNELS"));
+        var counts = list(Replies.of(resp, words.toArray()));
+        for (int i = 0; i + 1 < counts.size(); i += 2) {
+            if (counts.get(i + 1) instanceof Long subscribers && subscribers > 0) {
+                to.add(Json.object()
+                        .put("kind", prefix.isEmpty() ? "channel" : "shard channel")
+                        .put("channel", shown(counts.get(i)))
+                        .put("subscribers", subscribers));
+            }
+        }
+    }
+
+    /// Uses another connection, because there may be millions of channels, and the rest of the reply is not read.
+    private static List<?> channels(Session session, NodeAddress node, String subcommand) {
+        try (var resp = new RespClient(node, session.credentials)) {
+            var socket = resp.handOver(List.of("PUBSUB", subcommand));
+            var reply = new BoundedReply(socket.getInputStream(), CHANNELS_BYTES_MAX).read();
+            if (reply instanceof BoundedReply.Status refusal) {
+                throw new OperatorException(refusal.text());
+            }
+            return list(reply);
+        } catch (IOException e) {
+            throw new NoAnswerException(node + " does not answer: " + e.getMessage());
+        }
+    }
+
+    /// The latest refused logins and commands.
+    static JsonNode aclLog(Session session) {
+        return table(session, allNodes(session), "timestamp-last-updated", ROWS_MAX,
+                resp -> list(Replies.of(resp, "ACL", "LOG", ROWS_MAX)).stream()
+                        .map(entry -> Replies.fields(list(entry)))
+                        .toList());
+    }
+
+    /// The slots with the highest value of a metric of CLUSTER SLOT-STATS.
+    static JsonNode slots(Session session, String metric) {
+        if (!SLOT_METRICS.contains(metric)) {
+            throw new OperatorException("slots have no metric " + metric);
+        }
+        return table(session, Nodes.masters(session.monitor.view()), metric, SLOTS_MAX, resp -> slots(resp, metric));
+    }
+
+    private static List<ObjectNode> slots(RespClient resp, String metric) {
+        var reply = resp.call(List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(SLOTS_MAX)));
+        if (reply instanceof String refusal && refusal.contains("sort metric")) {
+            throw new OperatorException(resp.address()
+                    + " counts only the keys of its slots. To measure their load, run CONFIG SET"
+                    + " cluster-slot-stats-enabled yes on every node");
+        }
+        Replies.require(reply);
+        return list(reply).stream()
+                .map(Replies::list)
+                .map(slot -> Replies.fields(list(slot.getLast())).put("slot", shown(slot.getFirst())))
+                .filter(slot -> slot.path(metric).asLong() > 0)
+                .toList();
+    }
+
+    private static List<String> allNodes(Session session) {
+        return session.monitor.view().map().getNodesList().stream().map(NodeEntry::getId).toList();
+    }
+
+    /// Asks the nodes in parallel. Returns the `rows` with the highest values in a column, and the `silent` nodes.
+    private static JsonNode table(
+            Session session, List<String> nodes, String column, int rowsMax, Function<RespClient, List<ObjectNode>> report) {
+        var view = session.monitor.view();
+        var silent = ConcurrentHashMap.<NodeAddress>newKeySet();
+        var reports = Parallel.ask(nodes, id -> {
+            var node = view.address(id);
+            if (view.status(id) != null) {
+                try (var resp = new RespClient(node, session.credentials)) {
+                    return report.apply(resp).stream().map(row -> row.put("node", node.toString())).toList();
+                } catch (NoAnswerException e) {
+                    // The result names this node as silent.
+                }
+            }
+            silent.add(node);
+            return List.<ObjectNode>of();
+        });
+        var root = Json.object();
+        root.putArray("rows").addAll(reports.stream()
+                .flatMap(List::stream)
+                .sorted(Comparator.comparingLong(row -> -row.path(column).asLong()))
+                .limit(rowsMax)
+                .toList());
+        new SilentNodes(List.copyOf(silent)).addTo(root);
+        return root;
+    }
+}

@@ -1,0 +1,40 @@
+package io.redpoll.cli.console;
+
+import io.redpoll.cli.cluster.ClusterView;
+import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.SlotRanges;
+import io.redpoll.proto.rpc.ShardEntry;
+import java.util.List;
+import redis.clients.jedis.util.JedisClusterCRC16;
+
+/// Chooses the nodes to which a request is sent.
+final class Nodes {
+    private Nodes() {}
+
+    /// The ids of the masters that have slots.
+    static List<String> masters(ClusterView view) {
+        return view.map().getShardsList().stream()
+                .filter(shard -> shard.getSlotsCount() > 0)
+                .map(ShardEntry::getMaster)
+                .toList();
+    }
+
+    /// The first master that answers.
+    static NodeAddress anyMaster(ClusterView view) {
+        return masters(view).stream()
+                .filter(id -> view.status(id) != null)
+                .findFirst()
+                .map(view::address)
+                .orElseThrow(() -> new OperatorException("no master answers"));
+    }
+
+    static NodeAddress masterOf(ClusterView view, byte[] key) {
+        int slot = JedisClusterCRC16.getSlot(key);
+        return view.map().getShardsList().stream()
+                .filter(shard -> SlotRanges.of(shard.getSlotsList()).get(slot))
+                .findFirst()
+                .map(shard -> view.address(shard.getMaster()))
+                .orElseThrow(() -> new OperatorException("slot " + slot + " has no master"));
+    }
+}

@@ -1,0 +1,58 @@
+package io.redpoll.cli.console;
+
+import io.redpoll.cli.cluster.ClusterView;
+import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.terminal.OperatorException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// Where the console's process may write and connect to for a user. The command line decides that, never the browser.
+final class OperationLimits {
+    @Option(
+            names = "--backup-dir",
+            paramLabel = "DIR",
+            description = "The directory for backups that users start (default: they cannot).")
+    private @Nullable Path backupDirectory;
+
+    @Option(
+            names = "--backup-keep",
+            paramLabel = "N",
+            description = "How many backups are kept in that directory (default: ${DEFAULT-VALUE}).")
+    private int backupsKept = 7;
+
+    @Option(
+            names = "--new-hosts",
+            split = ",",
+            paramLabel = "HOST",
+            description = "Hosts whose nodes users may add, besides those on which the cluster has nodes already.")
+    private List<String> newHosts = List.of();
+
+    Path backupDirectory() {
+        if (backupDirectory == null) {
+            throw new OperatorException("to make backups here, start the console with --backup-dir DIR");
+        }
+        return backupDirectory.toAbsolutePath();
+    }
+
+    int backupsKept() {
+        return backupsKept;
+    }
+
+    /// The address of a node that a user wants to add. Its host must be trusted, because the node receives the cluster
+    /// secret.
+    NodeAddress newNode(String text, ClusterView view) {
+        if (!NodeAddress.isAddress(text)) {
+            throw new OperatorException("'" + text + "' is not HOST:PORT");
+        }
+        var address = NodeAddress.parse(text);
+        var known = view.map().getNodesList().stream().flatMap(node -> Stream.of(node.getHost(), node.getHostname()));
+        if (address.host().isEmpty() || Stream.concat(known, newHosts.stream()).noneMatch(address.host()::equalsIgnoreCase)) {
+            throw new OperatorException("the cluster has no node on %s yet. To allow this host, start the console with --new-hosts %s"
+                    .formatted(address.host(), address.host()));
+        }
+        return address;
+    }
+}

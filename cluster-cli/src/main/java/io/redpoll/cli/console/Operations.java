@@ -1,0 +1,153 @@
+package io.redpoll.cli.console;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.redpoll.cli.backup.BackupCommand;
+import io.redpoll.cli.cluster.ClusterOptions;
+import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.membership.AddCommand;
+import io.redpoll.cli.membership.RemoveCommand;
+import io.redpoll.cli.slots.MoveOptions;
+import io.redpoll.cli.slots.RebalanceCommand;
+import io.redpoll.cli.slots.RebalanceCommand.Measure;
+import io.redpoll.cli.terminal.Json;
+import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.cli.terminal.Terminal;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Runs `rebalance`, `add`, `remove` and `backup` of cluster-cli for a user: first as a dry run, which shows the plan.
+/// Only one operation runs at a time, and it continues if the browser is closed. Safe for any thread.
+final class Operations {
+    private static final Duration PROGRESS_EVERY = Duration.ofMillis(500);
+    private static final long ANSWER_SECONDS = 10;
+    private static final String MIGRATE = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 NODE id";
+
+    /// The operations use the cluster secret, which the nodes accept for everything. So the console itself checks that
+    /// the user may run the commands that have the same effect. SYNC returns all data, as a backup does.
+    private static final Map<String, List<String>> NEEDED = Map.of(
+            "rebalance", List.of(MIGRATE),
+            "add", List.of("CLUSTER MEET host 1", "CLUSTER REPLICATE id"),
+            "remove", List.of(MIGRATE, "CLUSTER FAILOVER", "CLUSTER FORGET id", "CLUSTER RESET"),
+            "backup", List.of("SYNC", "CLIENT PAUSE 1 WRITE"));
+
+    private record Started(String name, String user, long atMs, OperationOutput output, Future<Integer> exitCode) {}
+
+    private final ClusterAccess cluster;
+    private final OperationLimits limits;
+    private volatile @Nullable Started last;
+
+    Operations(ClusterAccess cluster, OperationLimits limits) {
+        this.cluster = cluster;
+        this.limits = limits;
+    }
+
+    JsonNode plan(Session session, JsonNode request) {
+        return Json.object().put("plan", planText(session, request));
+    }
+
+    private String planText(Session session, JsonNode request) {
+        var output = new OperationOutput();
+        command(session, request, output.terminal(), true).getAsInt();
+        return output.text();
+    }
+
+    /// Starts an operation if its plan is still the one that the user saw. A plan that depends on the keys or the load
+    /// changes all the time, so it is not compared.
+    JsonNode start(Session session, JsonNode request) {
+        if (measure(request) == Measure.SLOTS && !planText(session, request).equals(request.path("plan").asText())) {
+            throw new OperatorException("the cluster has changed since the plan was made: look at the new plan");
+        }
+        var output = new OperationOutput();
+        var command = command(session, request, output.terminal(), false);
+        var task = new FutureTask<>(command::getAsInt);
+        synchronized (this) {
+            var before = last;
+            if (before != null && !before.exitCode.isDone()) {
+                throw new OperatorException("another operation is still running");
+            }
+            last = new Started(request.path("operation").asText(), session.user, System.currentTimeMillis(), output, task);
+        }
+        Thread.ofPlatform().daemon().name("operation").start(task);
+        return Json.object();
+    }
+
+    private IntSupplier command(Session session, JsonNode request, Terminal terminal, boolean isDryRun) {
+        var name = request.path("operation").asText();
+        requirePermissions(session, name);
+        var options = options(session);
+        var view = session.monitor.view();
+        var node = request.path("node").asText();
+        return switch (name) {
+            case "rebalance" -> new RebalanceCommand(terminal, MoveOptions.of(options, isDryRun), measure(request))::call;
+            case "remove" -> new RemoveCommand(terminal, MoveOptions.of(options, isDryRun), view.find(node).getId())::call;
+            case "add" -> {
+                var master = request.path("replicaOf").asText("");
+                yield new AddCommand(terminal, options, limits.newNode(node, view), master.isEmpty() ? null : master, isDryRun)::call;
+            }
+            default -> new BackupCommand(terminal, options, limits.backupDirectory(), limits.backupsKept(), isDryRun)::call;
+        };
+    }
+
+    private static Measure measure(JsonNode request) {
+        return Measure.valueOf(request.path("by").asText("slots").toUpperCase(Locale.ROOT));
+    }
+
+    private static void requirePermissions(Session session, String operation) {
+        var commands = NEEDED.get(operation);
+        if (commands == null) {
+            throw new OperatorException("unknown operation: " + operation);
+        }
+        try (var resp = new RespClient(Nodes.anyMaster(session.monitor.view()), session.credentials)) {
+            for (var command : commands) {
+                var words = new ArrayList<>(List.of("ACL", "DRYRUN", session.user));
+                words.addAll(List.of(command.split(" ", -1)));
+                var reply = Replies.require(resp.call(words));
+                if (!reply.equals("OK")) {
+                    throw new OperatorException(reply);
+                }
+            }
+        }
+    }
+
+    /// Names the sentinels, so that a node which is added cannot name those of another cluster.
+    private ClusterOptions options(Session session) {
+        try (var channels = new RpcChannels(session.credentials)) {
+            var sentinels = cluster.sentinels(session.credentials, channels, ANSWER_SECONDS);
+            return ClusterOptions.of(session.credentials, sentinels.addresses());
+        }
+    }
+
+    /// Sends the state of the latest operation until the browser closes the page.
+    void follow(Session session, ConsoleApi.Events events) throws IOException, InterruptedException {
+        while (true) {
+            session.use();
+            var started = last;
+            events.send(started == null ? Json.object() : json(started));
+            Thread.sleep(PROGRESS_EVERY);
+        }
+    }
+
+    private static JsonNode json(Started started) {
+        var state = started.exitCode.state(); // first, so that the output of a finished operation is complete
+        var json = Json.object()
+                .put("name", started.name)
+                .put("user", started.user)
+                .put("at", started.atMs)
+                .put("running", state == Future.State.RUNNING)
+                .put("output", started.output.text());
+        if (state == Future.State.FAILED) {
+            var failure = started.exitCode.exceptionNow();
+            json.put("failure", failure instanceof OperatorException ? failure.getMessage() : failure.toString());
+        }
+        return json;
+    }
+}
