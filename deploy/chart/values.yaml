@@ -222,6 +222,15 @@ metrics:
     enabled: false
     labels: {grafana_dashboard: "1"}
 
+# The web console, only with architecture cluster. It has no Service: open it with kubectl port-forward.
+console:
+  enabled: false
+  # Refuse everything that changes data or the cluster, for every user.
+  readOnly: false
+  resources:
+    requests: {cpu: 100m, memory: 768Mi}
+    limits: {memory: 768Mi}
+
 # Periodic backups: each run writes a consistent copy of all data into a new directory.
 backup:
   enabled: false

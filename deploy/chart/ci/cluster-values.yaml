@@ -20,6 +20,7 @@ metrics:
   serviceMonitor: {enabled: true}
   prometheusRule: {enabled: true}
   dashboard: {enabled: true}
+console: {enabled: true, readOnly: true}
 backup: {enabled: true}
 extraDeploy:
   - {apiVersion: v1, kind: ConfigMap, metadata: {name: "{{ .Release.Name }}-more"}}

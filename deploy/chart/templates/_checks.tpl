@@ -24,6 +24,9 @@ and add --set auth.existingSecret=%s-password` $name .Release.Namespace .Values.
 {{- if and .Values.masterService.enabled (not (include "redpoll.isReplication" .)) }}
 {{- fail "masterService needs architecture=replication" }}
 {{- end }}
+{{- if and .Values.console.enabled (not $isCluster) }}
+{{- fail "console needs architecture=cluster" }}
+{{- end }}
 {{- if and (ne .Values.service.type "ClusterIP") (include "redpoll.hasSentinels" .) (not .Values.masterService.enabled) }}
 {{- fail "service.type must be ClusterIP: clients outside of Kubernetes need cluster.externalAccess, or masterService with architecture=replication" }}
 {{- end }}

@@ -1,15 +1,16 @@
 {{/*
-The specification of a pod that runs a tool once.
+The specification of a pod that runs a tool.
 
 .root    what templates get
 .name    of the container
 .script  what it runs
 .claim   a volume that is mounted at /backups; may be missing
+.server  for a tool that keeps running, its values, such as .Values.console; may be missing
 */}}
 {{- define "redpoll.toolPod" -}}
 {{- $root := .root }}
 {{- include "redpoll.podSpec" $root }}
-restartPolicy: Never
+restartPolicy: {{ if .server }}Always{{ else }}Never{{ end }}
 securityContext:
   {{- include "redpoll.podSecurityContext" (dict "root" $root "values" $root.Values.node) | nindent 2 }}
 containers:
@@ -42,7 +43,7 @@ containers:
         {{- include "redpoll.clusterSecret" $root | nindent 8 }}
       {{- end }}
     resources:
-      {{- toYaml $root.Values.backup.resources | nindent 6 }}
+      {{- toYaml (default $root.Values.backup .server).resources | nindent 6 }}
     securityContext:
       {{- toYaml $root.Values.node.containerSecurityContext | nindent 6 }}
     volumeMounts:

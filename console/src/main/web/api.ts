@@ -1,9 +1,15 @@
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 
 export interface User {
   user: string;
   token: string;
   readOnly: boolean;
+}
+
+/** The rows that the nodes have reported, and the nodes that did not answer. */
+export interface Report<T> {
+  rows: T[];
+  silent: string[];
 }
 
 /** An answer of the console with a status other than 200. */
@@ -103,19 +109,57 @@ export function follow<T>(
   return close;
 }
 
+/** A stream that the user starts, and that ends with an event that is `done`, with `stop`, or with the page. */
+export function useSearch<T extends { done?: boolean }>(onEvent: (event: T) => void) {
+  const [isBusy, setBusy] = useState(false);
+  const [failure, setFailure] = useState("");
+  const close = useRef(() => {});
+  useEffect(() => () => close.current(), []);
+
+  function stop() {
+    close.current();
+    setBusy(false);
+  }
+
+  function start(path: string) {
+    close.current();
+    setBusy(true);
+    setFailure("");
+    close.current = follow<T>(
+      path,
+      (event) => {
+        onEvent(event);
+        if (event.done) {
+          stop();
+        }
+      },
+      (message) => {
+        stop();
+        setFailure(message);
+      },
+      undefined,
+      false, // a new connection would begin again
+    );
+  }
+  return { isBusy, failure, start, stop };
+}
+
 /** The result of a request, and a function that repeats it. */
-export function useAnswer<T>(path: string): { answer?: T; error?: string; reload: () => void } {
+export function useAnswer<T>(
+  path: string,
+  values: Record<string, string> = {},
+): { answer?: T; error?: string; reload: () => void } {
   const [state, setState] = useState<{ answer?: T; error?: string }>({});
   const [round, setRound] = useState(0);
   useEffect(() => {
     let isCurrent = true;
-    get<T>(path).then(
+    get<T>(path, values).then(
       (answer) => isCurrent && setState({ answer }),
       (error: Error) => isCurrent && setState({ error: error.message }),
     );
     return () => {
       isCurrent = false;
     };
-  }, [path, round]);
+  }, [path, query(values), round]);
   return { ...state, reload: () => setRound(round + 1) };
 }

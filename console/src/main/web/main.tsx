@@ -10,7 +10,10 @@ import { Failure } from "./parts";
 import { Activity } from "./pages/activity";
 import { Browse } from "./pages/browse";
 import { Clients } from "./pages/clients";
+import { CommandLine, type Exchange } from "./pages/command";
 import { CostlyKeys } from "./pages/keys";
+import { Monitor } from "./pages/monitor";
+import { Operations } from "./pages/operations";
 import { Overview } from "./pages/overview";
 import { ThemeSwitch } from "./theme";
 
@@ -20,6 +23,9 @@ const PAGES = {
   keys: "Costly keys",
   browse: "Data",
   clients: "Clients",
+  monitor: "Monitor",
+  command: "Command line",
+  operations: "Operations",
 } as const;
 type Page = keyof typeof PAGES;
 
@@ -28,7 +34,7 @@ const SILENT_MS = 15_000;
 
 function pageOfAddress(): Page {
   const name = location.hash.slice(1);
-  return name in PAGES ? (name as Page) : "overview";
+  return Object.hasOwn(PAGES, name) ? (name as Page) : "overview";
 }
 
 function App() {
@@ -71,6 +77,7 @@ function Console(props: { user: User; onLogout: () => void; onExpiry: () => void
   const [page, setPage] = useState(pageOfAddress);
   const [cluster, setCluster] = useState<Cluster>();
   const [failure, setFailure] = useState("");
+  const [exchanges, setExchanges] = useState<Exchange[]>([]);
   const newsAt = useRef(0);
   const [isLate, setLate] = useState(false);
 
@@ -155,6 +162,9 @@ function Console(props: { user: User; onLogout: () => void; onExpiry: () => void
         {cluster && page === "keys" && <CostlyKeys />}
         {cluster && page === "browse" && <Browse isReadOnly={user.readOnly} />}
         {cluster && page === "clients" && <Clients />}
+        {cluster && page === "monitor" && <Monitor cluster={cluster} />}
+        {cluster && page === "command" && <CommandLine cluster={cluster} exchanges={exchanges} onChange={setExchanges} />}
+        {cluster && page === "operations" && <Operations cluster={cluster} isReadOnly={user.readOnly} />}
       </main>
     </>
   );

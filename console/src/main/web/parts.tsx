@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Cluster } from "./cluster";
 
 export interface Column<T> {
   name: string;
@@ -59,6 +60,23 @@ export function Silent(props: { nodes: string[] | undefined }) {
   ) : null;
 }
 
+/** The options of a list in which the user chooses a node. */
+export function NodeOptions(props: { cluster: Cluster }) {
+  return (
+    <>
+      {props.cluster.shards.map((shard) => (
+        <optgroup key={shard.id} label={shard.name}>
+          {[shard.master, ...shard.replicas].map((node) => (
+            <option key={node} value={node}>
+              {node} ({node === shard.master ? "master" : "replica"})
+            </option>
+          ))}
+        </optgroup>
+      ))}
+    </>
+  );
+}
+
 /** Asks before a change. Escape cancels. */
 export function Confirmation(props: {
   title: string;
@@ -68,7 +86,12 @@ export function Confirmation(props: {
   onCancel: () => void;
 }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+  useLayoutEffect(() => {
+    const opener = document.activeElement as HTMLElement | null;
+    dialog.current?.showModal();
+    // A dialog that is removed, not closed, does not give the focus back by itself.
+    return () => queueMicrotask(() => opener?.focus());
+  }, []);
   return (
     <dialog ref={dialog} onClose={props.onCancel} aria-label={props.title}>
       <article>

@@ -1,7 +1,8 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { get, post } from "../api";
-import { bytes, count, expiry } from "../format";
+import { bytes, count, duration, expiry } from "../format";
 import { Confirmation, Failure, Table } from "../parts";
+import { Elements, type Cell } from "./elements";
 
 interface Key {
   key: string;
@@ -16,18 +17,12 @@ interface Value extends Key {
   length?: number;
   text?: string;
   editable?: boolean;
-  rows?: string[][];
+  rows?: Cell[][];
   next?: string;
   groups?: Record<string, string>[];
+  /** Group, ID, consumer, idle time in milliseconds, deliveries. */
+  pending?: string[][];
 }
-
-const COLUMNS: Record<string, string[]> = {
-  hash: ["Field", "Value"],
-  list: ["Element"],
-  set: ["Member"],
-  zset: ["Member", "Score"],
-  stream: ["ID", "Fields"],
-};
 
 export function Browse(props: { isReadOnly: boolean }) {
   const [pattern, setPattern] = useState("");
@@ -183,6 +178,13 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
     }
   }
 
+  async function changeElement(request: { change: string }) {
+    if (await change(request)) {
+      const wasLast = request.change === "delete-element" && value?.length === 1 && value.type !== "stream";
+      await (wasLast ? props.onDeleted() : load());
+    }
+  }
+
   async function remove() {
     if (await change({ change: "delete" })) {
       props.onDeleted();
@@ -221,14 +223,12 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
         </>
       )}
       {value.rows && (
-        <Table
-          caption="Elements"
-          empty="None."
+        <Elements
+          name={value.key}
+          type={value.type}
           rows={value.rows}
-          columns={(COLUMNS[value.type] ?? []).map((name, index) => ({
-            name,
-            cell: (row: string[]) => <span class="key">{row[index]}</span>,
-          }))}
+          isReadOnly={isReadOnly}
+          onChange={changeElement}
         />
       )}
       {value.next && (
@@ -236,17 +236,7 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
           More elements
         </button>
       )}
-      {value.groups && (
-        <Table
-          caption="Groups"
-          empty="No groups read this stream."
-          rows={value.groups}
-          columns={["name", "consumers", "pending", "lag"].map((name) => ({
-            name: name.charAt(0).toUpperCase() + name.slice(1),
-            cell: (row: Record<string, string>) => row[name],
-          }))}
-        />
-      )}
+      {value.groups && <Groups groups={value.groups} pending={value.pending ?? []} />}
       {!isReadOnly && (
         <div class="toolbar">
           {isEditable && (
@@ -270,5 +260,41 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
         </Confirmation>
       )}
     </section>
+  );
+}
+
+function Groups(props: { groups: Record<string, string>[]; pending: string[][] }) {
+  return (
+    <>
+      <h3>Groups</h3>
+      <Table
+        caption="Groups"
+        empty="No groups read this stream."
+        rows={props.groups}
+        columns={[
+          { name: "Name", cell: (row) => <span class="key">{row["name"]}</span> },
+          { name: "Consumers", cell: (row) => row["consumers"], isNumber: true },
+          { name: "Pending", cell: (row) => row["pending"], isNumber: true },
+          { name: "Not read yet", cell: (row) => row["lag"] ?? "–", isNumber: true },
+        ]}
+      />
+      {props.pending.length > 0 && (
+        <>
+          <h3>Oldest pending entries</h3>
+          <Table
+            caption="Oldest pending entries"
+            empty="None."
+            rows={props.pending}
+            columns={[
+              { name: "Group", cell: (row) => <span class="key">{row[0]}</span> },
+              { name: "ID", cell: (row) => row[1] },
+              { name: "Consumer", cell: (row) => <span class="key">{row[2]}</span> },
+              { name: "Idle", cell: (row) => duration(Number(row[3]) / 1000), isNumber: true },
+              { name: "Deliveries", cell: (row) => row[4], isNumber: true },
+            ]}
+          />
+        </>
+      )}
+    </>
   );
 }

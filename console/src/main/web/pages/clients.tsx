@@ -1,4 +1,4 @@
-import { useAnswer } from "../api";
+import { useAnswer, type Report } from "../api";
 import { bytes, count, duration, figure, microseconds, moment, shown } from "../format";
 import { Failure, Silent, Table, type Column } from "../parts";
 
@@ -35,6 +35,25 @@ interface Commands {
   silent: string[];
 }
 
+/** The patterns of a node are one row without a channel. */
+interface Subscription {
+  node: string;
+  kind: string;
+  channel?: string;
+  subscribers: number;
+}
+
+/** An entry of ACL LOG. */
+interface Denial {
+  node: string;
+  count: number;
+  reason: string;
+  object: string;
+  username: string;
+  "client-info": string;
+  "timestamp-last-updated": number;
+}
+
 const WHO: Column<Command>[] = [
   { name: "Command", cell: (row) => <span class="key">{row.command}</span> },
   { name: "Client", cell: (row) => row.clientName || row.client },
@@ -46,6 +65,8 @@ export function Clients() {
   const slow = useAnswer<Commands>("slow-commands");
   const large = useAnswer<Commands>("large-commands");
   const clients = useAnswer<{ clients: Client[]; total: number }>("clients");
+  const subscriptions = useAnswer<Report<Subscription>>("subscriptions");
+  const denials = useAnswer<Report<Denial>>("acl-log");
   return (
     <>
       <div class="toolbar">
@@ -53,11 +74,7 @@ export function Clients() {
         <button
           type="button"
           class="secondary"
-          onClick={() => {
-            slow.reload();
-            large.reload();
-            clients.reload();
-          }}
+          onClick={() => [clients, subscriptions, slow, large, denials].forEach((part) => part.reload())}
         >
           Refresh
         </button>
@@ -95,6 +112,23 @@ export function Clients() {
         )}
       </section>
       <section>
+        <h2>Subscriptions</h2>
+        <Failure text={subscriptions.error} />
+        {subscriptions.answer && (
+          <Table
+            caption="The channels with the most subscribers"
+            empty="None."
+            rows={subscriptions.answer.rows}
+            columns={[
+              { name: "Channel", cell: (row) => <span class="key">{row.channel ?? "–"}</span> },
+              { name: "Kind", cell: (row) => row.kind },
+              { name: "Node", cell: (row) => row.node },
+              { name: "Subscriptions", cell: (row) => count(row.subscribers), isNumber: true },
+            ]}
+          />
+        )}
+      </section>
+      <section>
         <h2>Slow commands</h2>
         <Failure text={slow.error} />
         <Silent nodes={slow.answer?.silent} />
@@ -124,6 +158,28 @@ export function Clients() {
               { name: "Request", cell: (row) => shown(row.requestBytes, bytes), isNumber: true },
               { name: "Reply", cell: (row) => shown(row.replyBytes, bytes), isNumber: true },
               ...WHO,
+            ]}
+          />
+        )}
+      </section>
+      <section>
+        <h2>Refused logins and commands (ACL log)</h2>
+        <Failure text={denials.error} />
+        {denials.answer && (
+          <Table
+            caption="The latest entries of the ACL log of all nodes"
+            empty="None."
+            rows={denials.answer.rows}
+            columns={[
+              { name: "Time", cell: (row) => moment(row["timestamp-last-updated"]) },
+              { name: "User", cell: (row) => <span class="key">{row.username}</span> },
+              {
+                name: "Refused",
+                cell: (row) => <span class="key">{row.reason === "auth" ? "login" : `${row.reason} ${row.object}`}</span>,
+              },
+              { name: "Client", cell: (row) => /\baddr=(\S+)/.exec(row["client-info"])?.[1] },
+              { name: "Node", cell: (row) => row.node },
+              { name: "Times", cell: (row) => count(row.count), isNumber: true },
             ]}
           />
         )}

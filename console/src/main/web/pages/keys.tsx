@@ -1,6 +1,6 @@
-import { useEffect, useRef, useState } from "preact/hooks";
-import { follow, get } from "../api";
-import { bytes, count, expiry, microseconds } from "../format";
+import { useState } from "preact/hooks";
+import { get, useAnswer, useSearch, type Report } from "../api";
+import { bytes, count, expiry, microseconds, moment, shown } from "../format";
 import { Failure, Silent, Table, type Column } from "../parts";
 
 interface HotKey {
@@ -18,20 +18,21 @@ interface HotKeys {
   silent: string[];
 }
 
-interface LargeKey {
+interface ScannedKey {
   key: string;
   id: string;
   node: string;
   type: string;
   bytes: number;
   ttlMs: number;
+  expiresAt?: number;
 }
 
-interface LargeKeys {
+interface ScannedKeys {
   /** Only while the search is running. */
   scanned?: number;
   done?: boolean;
-  keys: LargeKey[];
+  keys: ScannedKey[];
   /** The number of keys without access. */
   refused?: number;
   silent?: string[];
@@ -51,7 +52,9 @@ export function CostlyKeys() {
     <>
       <h1>Which keys cost most?</h1>
       <Hot />
-      <Large />
+      <Scan path="large-keys" />
+      <Scan path="expiring-keys" />
+      <Slots />
     </>
   );
 }
@@ -124,54 +127,30 @@ function Hot() {
   );
 }
 
-function Large() {
-  const [found, setFound] = useState<LargeKeys>();
-  const [scanned, setScanned] = useState(0);
-  const [isBusy, setBusy] = useState(false);
-  const [failure, setFailure] = useState("");
-  const stop = useRef(() => {});
-  useEffect(() => () => stop.current(), []);
+const SCANS = {
+  "large-keys": { title: "Large keys", button: "Find large keys", empty: "There are no keys." },
+  "expiring-keys": { title: "Keys that expire next", button: "Find expiring keys", empty: "No key has an expiry." },
+};
 
-  function end() {
-    stop.current();
-    setBusy(false);
-  }
-
-  function search() {
-    setBusy(true);
-    setFailure("");
-    stop.current = follow<LargeKeys>(
-      "large-keys",
-      (event) => {
-        setFound(event);
-        setScanned((last) => event.scanned ?? last);
-        if (event.done) {
-          end();
-        }
-      },
-      (message) => {
-        end();
-        setFailure(message);
-      },
-      undefined,
-      false, // a new connection would begin again
-    );
-  }
-
+/** A search that examines every key. */
+function Scan(props: { path: keyof typeof SCANS }) {
+  const { title, button, empty } = SCANS[props.path];
+  const [found, setFound] = useState<ScannedKeys>();
+  const search = useSearch<ScannedKeys>((event) => setFound((old) => ({ scanned: old?.scanned, ...event })));
   return (
     <section>
       <div class="toolbar">
-        <h2>Large keys</h2>
-        <button type="button" onClick={isBusy ? end : search}>
-          {isBusy ? "Stop" : "Find large keys"}
+        <h2>{title}</h2>
+        <button type="button" onClick={search.isBusy ? search.stop : () => search.start(props.path)}>
+          {search.isBusy ? "Stop" : button}
         </button>
-        {(isBusy || scanned > 0) && (
+        {(search.isBusy || found) && (
           <span class="quiet" aria-live="polite">
-            {count(scanned)} keys examined
+            {count(found?.scanned ?? 0)} keys examined
           </span>
         )}
       </div>
-      <Failure text={failure} />
+      <Failure text={search.failure} />
       <Silent nodes={found?.silent} />
       {!!found?.refused && (
         <p class="quiet">Keys that you must not read, or that were just moved: {count(found.refused)}</p>
@@ -179,15 +158,63 @@ function Large() {
       {!found && <p class="quiet">Examines every key on the replicas, so that the masters stay fast.</p>}
       {found && (
         <Table
-          caption="By memory"
-          empty="There are no keys."
+          caption={title}
+          empty={empty}
           rows={found.keys}
           columns={[
             { name: "Key", cell: (row) => <KeyLink name={row.key} id={row.id} /> },
             { name: "Type", cell: (row) => row.type },
-            { name: "Expires", cell: (row) => expiry(row.ttlMs) },
+            { name: "Expires", cell: (row) => (row.expiresAt ? moment(row.expiresAt) : expiry(row.ttlMs)) },
             { name: "Node", cell: (row) => row.node },
             { name: "Memory", cell: (row) => bytes(row.bytes), isNumber: true },
+          ]}
+        />
+      )}
+    </section>
+  );
+}
+
+/** The metrics of CLUSTER SLOT-STATS. Nodes report all but the first only with cluster-slot-stats-enabled. */
+const METRICS = [
+  { metric: "key-count", name: "Keys", unit: count },
+  { metric: "cpu-usec", name: "CPU time", unit: microseconds },
+  { metric: "network-bytes-in", name: "Bytes in", unit: bytes },
+  { metric: "network-bytes-out", name: "Bytes out", unit: bytes },
+];
+
+function Slots() {
+  const [by, setBy] = useState("key-count");
+  const { answer, error } = useAnswer<Report<Record<string, number>>>("slots", { by });
+  return (
+    <section>
+      <div class="toolbar">
+        <h2>Slots by load</h2>
+        <label>
+          Ordered by
+          <select name="by" value={by} onChange={(event) => setBy(event.currentTarget.value)}>
+            {METRICS.map(({ metric, name }) => (
+              <option key={metric} value={metric}>
+                {name}
+              </option>
+            ))}
+          </select>
+        </label>
+      </div>
+      <Failure text={error} />
+      <Silent nodes={answer?.silent} />
+      {answer && (
+        <Table
+          caption="Slots by load"
+          empty="No slot is used."
+          rows={answer.rows}
+          columns={[
+            { name: "Slot", cell: (row) => row["slot"] },
+            { name: "Node", cell: (row) => row["node"] },
+            ...METRICS.filter(({ metric }) => answer.rows.some((row) => metric in row)).map(({ metric, name, unit }) => ({
+              name,
+              cell: (row: Record<string, number>) => shown(row[metric], unit),
+              isNumber: true,
+            })),
           ]}
         />
       )}

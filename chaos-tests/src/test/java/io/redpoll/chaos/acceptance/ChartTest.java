@@ -92,6 +92,16 @@ class ChartTest {
     }
 
     @Test
+    void theConsoleKeepsRunningInItsOwnPod() throws IOException {
+        var manifests = rendered("--values", CHART.resolve("ci/cluster-values.yaml").toString());
+        var pod = object("Deployment", "redpoll-console", manifests).at("/spec/template/spec");
+        assertEquals("Always", pod.get("restartPolicy").asText());
+        assertEquals("768Mi", pod.at("/containers/0/resources/limits/memory").asText());
+        var script = pod.at("/containers/0/args/2").asText();
+        assertTrue(script.contains("exec cluster-cli console --sentinels ") && script.contains(" --read-only"), script);
+    }
+
+    @Test
     void alertsAndDashboardAreThoseOfTheMonitoringFolder() throws IOException {
         var manifests =
                 rendered("--values", CHART.resolve("ci/cluster-values.yaml").toString());
@@ -119,6 +129,7 @@ class ChartTest {
             cluster.externalAccess.enabled=true                | needs cluster.externalAccess.hostTemplate
             tls.enabled=true                                   | tls.enabled needs tls.existingSecret
             auth.enabled=false                                 | a Secret with the key cluster-secret
+            console.enabled=true,architecture=standalone       | console needs architecture=cluster
             restore.directory=2026-01-31T03-00-00Z             | restore.existingClaim
             """)
     void whatCannotWorkIsRefused(String value, String reason) {
