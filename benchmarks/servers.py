@@ -1,5 +1,6 @@
 """Starts, stops and queries the servers to measure. Uses only Python's standard library."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -179,6 +180,23 @@ def redpoll():
         ["git", "-C", str(HOME), "describe", "--always", "--dirty"], capture_output=True, text=True, check=False
     ).stdout.strip()
     return Server("redpoll", version or "?", [str(HOME / "bin" / "redpoll-node"), "--save", ""])
+
+
+@contextlib.contextmanager
+def cluster(options):
+    """Runs the cluster of bin/up, with the options port, sentinel_port and no_build. Yields the pids by name."""
+    directory = pathlib.Path(tempfile.mkdtemp(prefix="bench-cluster-"))
+    up = [HOME / "bin" / "up", "--dir", directory, "--port", str(options.port),
+          "--sentinel-port", str(options.sentinel_port)]
+    try:
+        done = subprocess.run(
+            up + ["--no-build"] * options.no_build, capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise SystemExit("bin/up failed: " + done.stderr + done.stdout)
+        yield {file.stem: int(file.read_text()) for file in directory.glob("*.pid")}
+    finally:
+        subprocess.run([HOME / "bin" / "down", "--dir", directory], capture_output=True, check=False)
+        shutil.rmtree(directory, ignore_errors=True)
 
 
 def c_server(name):

@@ -475,6 +475,16 @@ class ClusterCliTest {
     }
 
     @Test
+    void aDryRunOfRemoveShowsWhatHappensToTheShard() {
+        makeCluster();
+        var before = sentinel.map;
+        assertEquals(0, run("", "remove", at(0), "--dry-run"), () -> screen);
+        assertTrue(screen.contains(at(0) + " hands shard-1 over to a replica"), screen);
+        assertTrue(screen.contains("[WARN] shard-1 will have no replica"), screen);
+        assertEquals(before, sentinel.map);
+    }
+
+    @Test
     void largeKeysAreFoundAlthoughOneIsRefusedAndANodeFails() {
         makeCluster();
         var replies = Map.<String, Object>of(
@@ -497,6 +507,8 @@ class ClusterCliTest {
         assertTrue(screen.lines().anyMatch(line -> line.startsWith("1,234") && line.endsWith("mine")), screen);
         assertTrue(screen.contains("Keys that this user must not read, or that were just moved: 1"), screen);
         assertTrue(screen.contains("[WARN] incomplete, because these nodes do not answer: " + at(1)), screen);
+        assertEquals(0, run("", "keys", "--large", "--json", at(0)), () -> screen);
+        assertTrue(screen.startsWith("{") && screen.contains("\"bytes\" : 1234"), screen);
     }
 
     @Test
@@ -510,6 +522,8 @@ class ClusterCliTest {
         assertEquals(0, run("", "slowlog", at(0)), () -> screen);
         assertTrue(screen.lines().anyMatch(line -> line.contains("25.0") && line.endsWith("KEYS *")), screen);
         assertTrue(screen.contains("[WARN] incomplete, because these nodes do not answer: " + at(3)), screen);
+        assertEquals(0, run("", "slowlog", "--json", at(0)), () -> screen);
+        assertTrue(screen.startsWith("{") && screen.contains("\"microseconds\" : 25000"), screen);
     }
 
     @Test

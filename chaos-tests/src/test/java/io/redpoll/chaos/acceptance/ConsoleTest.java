@@ -1,15 +1,27 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.HOSTILE;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.PATIENCE;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.PICTURES;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.awaitText;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.browser;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.control;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.logIn;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.open;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.page;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.search;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.set;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.stopConsole;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.takePictures;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.type;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.chaos.SharedCluster;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.LocalProcesses;
-import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import java.io.IOException;
@@ -18,115 +30,22 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.openqa.selenium.By;
-import org.openqa.selenium.Dimension;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
-import org.openqa.selenium.chrome.ChromeDriver;
-import org.openqa.selenium.chrome.ChromeOptions;
 
-/// The console in a real browser, with a real cluster. Pictures of the pages are in `target/screenshots`.
-@ExtendWith(SharedCluster.class)
+/// The console in a real browser, with a real cluster.
+@ExtendWith({ConsoleBrowser.class, SharedCluster.class})
 @Tag("slow")
 class ConsoleTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Path PICTURES = Path.of("target", "screenshots");
-    private static final String HOSTILE = "<img src=x onerror=document.title='hacked'>";
-
-    @SuppressWarnings("NullAway.Init") // before all tests
-    private static ChromeDriver browser;
-
-    private @Nullable ConsoleProcess console;
-
-    @BeforeAll
-    static void openBrowser() throws IOException {
-        var chromium = Programs.find("chromium");
-        var driver = Programs.find("chromedriver");
-        assumeTrue(
-                chromium.isPresent() && driver.isPresent(),
-                "needs Chromium (Debian: apt install chromium chromium-driver)");
-        assumeTrue(
-                Files.exists(Programs.home().resolve("console/target/pages/index.html")),
-                "the console was built without its pages");
-        System.setProperty("webdriver.chrome.driver", driver.get().toString());
-        var options = new ChromeOptions().setBinary(chromium.get().toString());
-        options.addArguments("--headless=new", "--disable-gpu", "--disable-background-networking");
-        options.addArguments("--disable-component-update", "--disable-sync", "--no-first-run");
-        if (System.getProperty("user.name").equals("root")) {
-            options.addArguments("--no-sandbox");
-        }
-        browser = new ChromeDriver(options);
-        Files.createDirectories(PICTURES);
-    }
-
-    @AfterAll
-    static void closeBrowser() {
-        if (browser != null) {
-            browser.quit();
-        }
-    }
-
-    @AfterEach
-    void stopConsole() {
-        if (console != null) {
-            console.close();
-        }
-    }
-
-    private void open(ClusterUnderTest cluster, String... options) throws IOException {
-        var process = new ConsoleProcess(cluster, options);
-        console = process;
-        browser.get(process.url());
-    }
-
-    private static void awaitText(String text) {
-        Await.until("the page shows '" + text + "'", PATIENCE, () -> page().contains(text));
-    }
-
-    private static String page() {
-        return browser.findElement(By.tagName("body")).getText();
-    }
-
-    /// The control with this text or name. Waits until it can be used.
-    private static WebElement control(String text) {
-        var path = By.xpath("//*[self::button or self::a][normalize-space()=\"%s\"]".formatted(text));
-        Await.until(
-                "there is a control '" + text + "'",
-                PATIENCE,
-                () -> browser.findElement(path).isEnabled());
-        return browser.findElement(path);
-    }
-
-    /// Returns when the page shows the result.
-    private static void search(String pattern) {
-        var field = browser.findElement(By.cssSelector("input[type=search]"));
-        // The page does not notice clear(), and would restore the former text with its next update.
-        field.sendKeys(Keys.chord(Keys.CONTROL, "a"), pattern, Keys.ENTER);
-        var button = browser.findElement(By.cssSelector("form.toolbar button"));
-        Await.until("the search is over", PATIENCE, () -> "false".equals(button.getDomAttribute("aria-busy")));
-    }
-
-    private static void set(ClusterUnderTest cluster, String key, String value) throws IOException {
-        for (var master : cluster.masters()) {
-            if ("OK".equals(Wire.ask(master, "SET", key, value))) {
-                return;
-            }
-        }
-        throw new AssertionError("no master took " + key);
-    }
+    private static final String READ_ONLY = "the console was started with --read-only";
 
     /// Reads a key often enough that the search for hot keys, which samples one in ten commands, finds it.
     private static void read(ClusterUnderTest cluster, String key) throws IOException {
@@ -146,6 +65,10 @@ class ConsoleTest {
         awaitText("The cluster is healthy");
         awaitText(cluster.masters().getFirst().address());
         takePictures("overview");
+        var downloaded = browser().executeScript("""
+                return performance.getEntries().filter(file => file.name.startsWith("http") && !file.name.includes("/api/"))
+                        .reduce((sum, file) => sum + file.encodedBodySize, 0)""");
+        assertTrue(downloaded instanceof Long bytes && bytes > 0 && bytes <= 300_000, downloaded + " bytes");
 
         control("Activity").click();
         awaitText("Commands that take most time");
@@ -162,9 +85,16 @@ class ConsoleTest {
         });
         takePictures("keys");
 
-        control("Clients").click();
-        awaitText("Slow commands");
-        awaitText("Last command");
+        var master = cluster.masters().getFirst();
+        try (var subscriber = new Wire(master)) {
+            subscriber.ask("SUBSCRIBE", "news" + HOSTILE);
+            Wire.ask(master, "AUTH", "intruder" + HOSTILE, "guess");
+            control("Clients").click();
+            awaitText("Slow commands");
+            awaitText("Last command");
+            awaitText("news" + HOSTILE);
+            awaitText("intruder" + HOSTILE);
+        }
         takePictures("clients");
     }
 
@@ -182,9 +112,7 @@ class ConsoleTest {
         awaitText("bytes, expires never");
         takePictures("data");
 
-        assertTrue(
-                browser.findElements(By.cssSelector("img[src=x], main script")).isEmpty());
-        assertEquals("Data – Redpoll", browser.getTitle());
+        assertEquals("Data – Redpoll", browser().getTitle());
     }
 
     @Test
@@ -198,7 +126,7 @@ class ConsoleTest {
         Await.until("the value is there", PATIENCE, () -> "hello".equals(text().getDomProperty("value")));
         text().sendKeys(" world");
         control("Save").click();
-        browser.findElement(By.xpath("//dialog//button[.='Save']")).click();
+        browser().findElement(By.xpath("//dialog//button[.='Save']")).click();
         Await.until(
                 "the new value is stored",
                 PATIENCE,
@@ -207,7 +135,7 @@ class ConsoleTest {
     }
 
     private static WebElement text() {
-        return browser.findElement(By.tagName("textarea"));
+        return browser().findElement(By.tagName("textarea"));
     }
 
     private static String value(ClusterServer master) {
@@ -227,14 +155,6 @@ class ConsoleTest {
         takePictures("login");
     }
 
-    private static void logIn(String user, String password) {
-        awaitText("Log in with a user of the cluster");
-        var name = browser.findElement(By.name("user"));
-        name.clear();
-        name.sendKeys(user);
-        browser.findElement(By.name("password")).sendKeys(password, Keys.ENTER);
-    }
-
     @Test
     void usersHaveTheirOwnRights(ClusterUnderTest cluster) throws IOException {
         var rules = "ACL SETUSER reader on >secret ~* +@read +ping +info +cluster|slots";
@@ -245,6 +165,19 @@ class ConsoleTest {
         awaitText("The cluster is healthy");
         control("Clients").click();
         awaitText("no permissions to run the 'client|list' command");
+        awaitText("no permissions to run the 'pubsub|channels' command");
+        awaitText("no permissions to run the 'acl|log' command");
+        control("Monitor").click();
+        control("Watch commands").click();
+        awaitText("no permissions to run the 'monitor' command");
+        control("Command line").click();
+        type("command", "EXISTS nothing-like-this" + Keys.ENTER);
+        awaitText("(integer) 0");
+        type("command", "SET nothing-like-this 1" + Keys.ENTER);
+        awaitText("no permissions to run the 'set' command");
+        control("Operations").click();
+        control("Show plan").click();
+        awaitText("no permissions to run the 'acl|dryrun' command");
 
         assertEquals(1L, Wire.ask(cluster.masters().getFirst(), "ACL", "DELUSER", "reader"));
         awaitText("Log in with a user of the cluster");
@@ -256,14 +189,36 @@ class ConsoleTest {
         awaitText("The cluster is healthy");
         awaitText("read-only");
         assertFalse(page().contains("Make master"), page());
-        var refusal = browser.executeAsyncScript("""
-                const done = arguments[0];
+        control("Operations").click();
+        awaitText("cannot change the cluster");
+        for (var change : List.of("failover", "change-key", "plan", "operate")) {
+            assertEquals(READ_ONLY, post(change, Map.of()), change);
+        }
+        for (var line : List.of(
+                "set a b",
+                "FLUSHALL",
+                "CONFIG SET maxmemory 1",
+                "Slowlog \"res\\x65t\"",
+                "ACL LOG RESET",
+                "PUBLISH a b",
+                "FUNCTION FLUSH",
+                "EVAL 'return 1' 0",
+                "EVAL_RO 'return 1' 0")) {
+            assertEquals(READ_ONLY, post("command", Map.of("line", line, "confirmed", true)), line);
+        }
+        assertEquals("(nil)", post("command", Map.of("line", "GET nothing-like-this")));
+        assertEquals("(empty array)", post("command", Map.of("line", "CONFIG GET nothing-like-this")));
+    }
+
+    /// Sends a request as the page would. Returns its error or its reply.
+    private static @Nullable Object post(String name, Map<String, Object> body) {
+        return browser().executeAsyncScript("""
+                const [name, body, done] = arguments;
                 const session = await (await fetch("api/session")).json();
-                const answer = await fetch("api/failover",
-                        { method: "POST", headers: { "X-Token": session.token }, body: '{"node": "127.0.0.1:1"}' });
-                done((await answer.json()).error);
-                """);
-        assertEquals("the console was started with --read-only", refusal);
+                const request = { method: "POST", headers: { "X-Token": session.token }, body: JSON.stringify(body) };
+                const answer = await (await fetch("api/" + name, request)).json();
+                done(answer.error ?? answer.reply);
+                """, name, body);
     }
 
     /// A process that is stopped keeps its connections, as a machine without power does.
@@ -293,7 +248,7 @@ class ConsoleTest {
     void pagesOfOtherSitesAreRefused(ClusterUnderTest cluster) throws Exception {
         open(cluster);
         awaitText("The cluster is healthy");
-        var url = URI.create(browser.getCurrentUrl()).resolve("/api/session");
+        var url = URI.create(browser().getCurrentUrl()).resolve("/api/session");
         try (var client = HttpClient.newHttpClient()) {
             for (var header : Map.of("Origin", "http://localhost:1", "Sec-Fetch-Site", "same-site")
                     .entrySet()) {
@@ -328,7 +283,7 @@ class ConsoleTest {
     void anOldStateIsNotCalledHealthy(ClusterUnderTest cluster) throws IOException {
         open(cluster);
         awaitText("The cluster is healthy");
-        Objects.requireNonNull(console).close();
+        stopConsole();
         awaitText("No news since");
         assertFalse(page().contains("healthy"), page());
         takePictures("stale");
@@ -338,86 +293,18 @@ class ConsoleTest {
     void aPhoneShowsTheWholeMenu(ClusterUnderTest cluster) throws IOException {
         open(cluster);
         awaitText("The cluster is healthy");
-        browser.executeCdpCommand(
+        browser().executeCdpCommand(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", 390, "height", 844, "deviceScaleFactor", 1, "mobile", false));
         try {
-            Files.write(PICTURES.resolve("phone.png"), browser.getScreenshotAs(OutputType.BYTES));
+            Files.write(PICTURES.resolve("phone.png"), browser().getScreenshotAs(OutputType.BYTES));
             assertEquals(
                     0L,
-                    browser.executeScript(
+                    browser().executeScript(
                             "const page = document.documentElement; return page.scrollWidth - page.clientWidth"));
         } finally {
-            browser.executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
+            browser().executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
         }
     }
 
-    /// Takes pictures for a small laptop and a large screen, in light and dark, and checks contrasts, labels and roles.
-    private static void takePictures(String name) throws IOException {
-        for (var theme : List.of("light", "dark")) {
-            browser.executeCdpCommand(
-                    "Emulation.setEmulatedMedia",
-                    Map.of(
-                            "features",
-                            List.of(
-                                    Map.of("name", "prefers-color-scheme", "value", theme),
-                                    Map.of("name", "prefers-reduced-motion", "value", "reduce"))));
-            assertEquals(List.of(), barriers(), () -> "with the rules of axe-core, on " + name + " in " + theme);
-            for (int width : new int[] {1280, 1920}) {
-                browser.manage().window().setSize(new Dimension(width, width * 5 / 8));
-                Files.write(
-                        PICTURES.resolve("%s-%s-%d.png".formatted(name, theme, width)),
-                        browser.getScreenshotAs(OutputType.BYTES));
-            }
-        }
-    }
-
-    /// The accessibility violations that axe-core finds on the page.
-    private static @Nullable Object barriers() throws IOException {
-        browser.executeScript(Files.readString(Programs.home().resolve("console/node_modules/axe-core/axe.min.js")));
-        return browser.executeAsyncScript("""
-                const done = arguments[0];
-                const result = await axe.run();
-                done(result.violations.map(each => each.id + ": " + each.nodes.map(node => node.html).join(", ")));
-                """);
-    }
-
-    /// A running `cluster-cli console` with a free port.
-    private static final class ConsoleProcess implements AutoCloseable {
-        private final Process process;
-        private final Path output = Files.createTempFile("console-", ".log");
-        private final Path secret =
-                Files.writeString(Files.createTempFile("console-", ".secret"), ClusterUnderTest.SECRET);
-
-        ConsoleProcess(ClusterUnderTest cluster, String... options) throws IOException {
-            process = Programs.start(
-                    output,
-                    Programs.clusterCli(),
-                    "console",
-                    "--port",
-                    "0",
-                    "--cluster-secret-file",
-                    secret.toString(),
-                    cluster.nodes().getLast().address(),
-                    options.length == 0 ? "--no-open" : options[0]);
-        }
-
-        String url() {
-            return Await.result("the address of the console", () -> {
-                var line = Files.readString(output)
-                        .lines()
-                        .filter(text -> text.contains("http://"))
-                        .findFirst()
-                        .orElseThrow();
-                return line.replaceFirst(".*(http://\\S+).*", "$1");
-            });
-        }
-
-        @Override
-        public void close() {
-            process.destroyForcibly();
-            output.toFile().delete();
-            secret.toFile().delete();
-        }
-    }
 }

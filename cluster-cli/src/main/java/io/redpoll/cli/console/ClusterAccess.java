@@ -122,8 +122,13 @@ final class ClusterAccess {
             requireAccess(credentials);
             return false;
         } catch (OperatorException e) {
-            return REFUSAL.matcher(String.valueOf(e.getMessage())).find();
+            return isRefusal(e);
         }
+    }
+
+    /// Whether an error is about a password or a permission.
+    static boolean isRefusal(OperatorException e) {
+        return REFUSAL.matcher(String.valueOf(e.getMessage())).find();
     }
 
     private void requireAccess(Credentials credentials) {

@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.redpoll.cli.connection.Credentials;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
-import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import java.util.List;
 import java.util.Locale;
@@ -19,31 +18,36 @@ import org.jspecify.annotations.Nullable;
 
 /// The server's table of commands, for completion and help on the command line.
 final class CommandDocs {
-    private CommandDocs() {}
+    private final Credentials ownCredentials;
+
+    /// @param ownCredentials those with which the console was started
+    CommandDocs(Credentials ownCredentials) {
+        this.ownCredentials = ownCredentials;
+    }
 
     /// Runs a subcommand of COMMAND. Many users may not run it, but its replies are the same for everybody and contain
-    /// no data. So if the user is refused, the credentials of the monitor are used.
-    static @Nullable Object ask(Session session, Object... arguments) {
+    /// no data. So the console tries its own credentials first.
+    @Nullable
+    Object ask(Session session, Object... arguments) {
         var words = Stream.concat(Stream.of("COMMAND"), Stream.of(arguments)).toArray();
         try {
-            return ask(session, session.credentials, words);
+            return run(session, ownCredentials, words);
         } catch (OperatorException e) {
-            var others = session.monitor.credentials();
-            if (others == null || e instanceof NoAnswerException || !String.valueOf(e.getMessage()).startsWith("NOPERM")) {
+            if (!ClusterAccess.isRefusal(e)) {
                 throw e;
             }
-            return ask(session, others, words);
+            return run(session, session.credentials, words);
         }
     }
 
-    private static @Nullable Object ask(Session session, Credentials credentials, Object[] words) {
+    private static @Nullable Object run(Session session, Credentials credentials, Object[] words) {
         try (var resp = new RespClient(Nodes.anyMaster(session.monitor.view()), credentials)) {
             return Replies.of(resp, words);
         }
     }
 
     /// All commands and subcommands with their summary and syntax.
-    static JsonNode json(Session session) {
+    JsonNode json(Session session) {
         var root = Json.object();
         add(list(ask(session, "DOCS")), root.putArray("commands"));
         return root;

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
+import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.node.config.ConfigWords;
 import java.io.IOException;
@@ -20,10 +21,12 @@ final class CommandLine {
     private static final int TIMEOUT_SECONDS = 5;
 
     private final Session session;
+    private final CommandDocs docs;
     private final boolean isReadOnly;
 
-    CommandLine(Session session, boolean isReadOnly) {
+    CommandLine(Session session, CommandDocs docs, boolean isReadOnly) {
         this.session = session;
+        this.docs = docs;
         this.isReadOnly = isReadOnly;
     }
 
@@ -50,7 +53,7 @@ final class CommandLine {
     /// Finds the command or its subcommand in the server's table.
     private CommandRules rules(List<byte[]> words) {
         var name = Replies.shown(words.getFirst());
-        var info = Replies.list(Replies.list(CommandDocs.ask(session, "INFO", words.getFirst())).getFirst());
+        var info = Replies.list(Replies.list(docs.ask(session, "INFO", words.getFirst())).getFirst());
         if (info.isEmpty() || name.contains("|")) {
             throw new OperatorException("unknown command '" + name + "'");
         }
@@ -75,8 +78,12 @@ final class CommandLine {
         question.addAll(words);
         List<?> keys;
         try {
-            keys = Replies.list(CommandDocs.ask(session, question.toArray()));
-        } catch (OperatorException noKeys) {
+            keys = Replies.list(docs.ask(session, question.toArray()));
+        } catch (OperatorException e) {
+            // COMMAND GETKEYS fails for a command without keys. Other errors must not send a command to any master.
+            if (e instanceof NoAnswerException || ClusterAccess.isRefusal(e)) {
+                throw e;
+            }
             keys = List.of();
         }
         var view = session.monitor.view();

@@ -29,6 +29,7 @@ final class ConsoleApi {
 
     private final Sessions sessions;
     private final Operations operations;
+    private final CommandDocs docs;
     private final boolean isReadOnly;
 
     /// Sends server-sent events (SSE) to the browser.
@@ -50,6 +51,7 @@ final class ConsoleApi {
     ConsoleApi(ClusterAccess cluster, OperationLimits limits, boolean isReadOnly) {
         sessions = new Sessions(cluster);
         operations = new Operations(cluster, limits);
+        docs = new CommandDocs(cluster.ownCredentials());
         this.isReadOnly = isReadOnly;
     }
 
@@ -68,7 +70,7 @@ final class ConsoleApi {
             case "subscriptions" -> NodeReports.subscriptions(session);
             case "acl-log" -> NodeReports.aclLog(session);
             case "slots" -> NodeReports.slots(session, query.getOrDefault("by", "key-count"));
-            case "command-docs" -> CommandDocs.json(session);
+            case "command-docs" -> docs.json(session);
             case "keys" -> new KeyBrowser(session).find(query.getOrDefault("pattern", ""), query.get("cursor"));
             case "key" -> new KeyBrowser(session).show(query.getOrDefault("id", ""), query.getOrDefault("from", ""));
             default -> throw new OperatorException("there is no page " + name);
@@ -163,7 +165,7 @@ final class ConsoleApi {
 
     JsonNode change(Session session, String name, JsonNode body) {
         if (name.equals("command")) {
-            return new CommandLine(session, isReadOnly).run(body); // refuses only what changes something
+            return new CommandLine(session, docs, isReadOnly).run(body); // refuses only what changes something
         }
         if (isReadOnly) {
             throw new OperatorException("the console was started with --read-only");

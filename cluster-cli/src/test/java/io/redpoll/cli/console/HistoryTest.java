@@ -41,6 +41,22 @@ class HistoryTest {
     }
 
     @Test
+    void aDayOfAHundredNodesIsOneValueForEachSample() {
+        int samples = 24 * 3600 / 20;
+        var day = new History(samples);
+        var activities = new HashMap<String, ActivityStats>();
+        for (int node = 0; node < 100; node++) {
+            activities.put("n" + node, new ActivityStats(Map.of(Metric.OPERATIONS, 2.0), Map.of()));
+        }
+        for (int i = 0; i < samples + 10; i++) {
+            day.add(i * 20_000L, activities);
+        }
+        var operations = day.since(0, activities.keySet()).get("operations");
+        assertEquals(samples, operations.size());
+        assertEquals(200, operations.get(0).asInt());
+    }
+
+    @Test
     void samplesOfSeveralNodesAreAddedUp() {
         add(1, 1, 2);
         add(2, 3); // the second node does not answer
