@@ -15,6 +15,7 @@ import static io.redpoll.chaos.acceptance.ConsoleBrowser.takePictures;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.type;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
@@ -39,10 +40,14 @@ class ConsoleOperationsTest {
     @SuppressWarnings("NullAway.Init") // before all tests
     private static LocalProcesses cluster;
 
+    @SuppressWarnings("NullAway.Init") // before all tests
+    private static ClusterServer first;
+
     @BeforeAll
     static void startCluster() throws IOException {
-        cluster = new LocalProcesses("console", 1, 0, "--cluster-slot-stats-enabled", "yes");
+        cluster = new LocalProcesses("console", 1, "--cluster-slot-stats-enabled", "yes");
         cluster.start();
+        first = cluster.masters().getFirst();
     }
 
     @AfterAll
@@ -66,7 +71,6 @@ class ConsoleOperationsTest {
 
     @Test
     void aClusterGrowsAndShrinksAsPlanned(@TempDir Path backups) throws IOException {
-        var first = cluster.nodes().getFirst();
         open(cluster, "--backup-dir", backups.toString());
         var added = cluster.startNewNode();
         set(cluster, "kept", "value");
@@ -100,7 +104,6 @@ class ConsoleOperationsTest {
     /// The operations use the cluster secret, so the nodes would not refuse them.
     @Test
     void operationsNeedThePermissionsOfTheirCommands() throws IOException {
-        var first = cluster.nodes().getFirst();
         var rules = "ACL SETUSER deputy on >secret ~* +@all -cluster|forget -sync";
         assertEquals("OK", Wire.ask(first, rules.split(" ", -1)));
         open(cluster, "--sentinels", cluster.sentinels().getFirst().address());
@@ -119,10 +122,12 @@ class ConsoleOperationsTest {
 
     @Test
     void expiringKeysAndBusySlotsAreFound() throws IOException {
-        var first = cluster.nodes().getFirst();
-        assertEquals("OK", Wire.ask(first, "SET", "later", "x".repeat(1_000_000), "EX", "7200"));
-        assertEquals("OK", Wire.ask(first, "SET", HOSTILE, "1", "EX", "3600"));
-        assertEquals("OK", Wire.ask(first, "SET", "forever", "1"));
+        try (var wire = new Wire(first)) {
+            assertEquals("OK", wire.ask("SET", "later", "x".repeat(1_000_000), "EX", "7200"));
+            assertEquals("OK", wire.ask("SET", HOSTILE, "1", "EX", "3600"));
+            assertEquals("OK", wire.ask("SET", "forever", "1"));
+            assertEquals(1L, wire.ask("WAIT", "1", "0")); // the console examines the replica
+        }
         open(cluster, "--sentinels", cluster.sentinels().getFirst().address());
         control("Costly keys").click();
         control("Find expiring keys").click();
