@@ -25,15 +25,12 @@ import java.util.List;
             process = Programs.start(output, words.toArray(String[]::new));
         }
 
-        String url() {
-            return Await.result("the address of the console", () -> {
-                var line = Files.readString(output)
-                        .lines()
-                        .filter(text -> text.contains("http://"))
-                        .findFirst()
-                        .orElseThrow();
-                return line.replaceFirst(".*(http://\\S+).*", "$1");
-            });
+        String url() throws IOException {
+            Await.until(
+                    "the console prints its address",
+                    ConsoleBrowser.PATIENCE,
+                    () -> Files.readString(output).contains("(Ctrl-C ends it)"));
+            return Files.readString(output).replaceFirst("(?s).*(http://\\S+).*", "$1");
         }
 
         @Override
