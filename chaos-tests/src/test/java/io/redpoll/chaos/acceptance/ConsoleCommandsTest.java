@@ -78,14 +78,16 @@ class ConsoleCommandsTest {
         run("MULTI", "each command has its own connection");
         run("SUBSCRIBE news", "shows only one reply");
         run("BLPOP typed:queue 0", "no reply from");
-        run("SETRANGE typed:long 200000 x", "(integer) 200001");
-        run("GET typed:long", "Only its beginning is shown");
 
         var replica = cluster.replicasOf(cluster.masters().getFirst()).getFirst();
         choose(replica.address());
         run("ROLE", "1) \"slave\"");
         type("command", "set a b ");
         takePictures("command");
+
+        choose("the master of the key");
+        ask(cluster, "SET", "typed:long", "x".repeat(100_000));
+        run("GET typed:long", "Only its beginning is shown");
     }
 
     @Test

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// Runs a command that a user has typed. Each command has its own connection, so it cannot affect later ones, and
 /// closing the connection ends a command that blocks.
 final class CommandLine {
-    private static final int REPLY_BYTES_MAX = 128 << 10;
+    private static final int REPLY_BYTES_MAX = 64 << 10;
     private static final int TIMEOUT_SECONDS = 5;
 
     private final Session session;
