@@ -204,7 +204,8 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
       <h2 class="key">{value.key}</h2>
       <p class="quiet">
         {value.type}
-        {value.length !== undefined && `, ${count(value.length)} ${value.type === "string" ? "bytes" : "elements"}`},
+        {value.length !== undefined && `, ${count(value.length)} ${value.type === "string" ? "byte" : "element"}`}
+        {value.length !== undefined && value.length !== 1 && "s"},
         expires {expiry(value.ttlMs)}, on {value.node}
       </p>
       <Failure text={failure} />

@@ -97,11 +97,7 @@ class ConsoleCommandsTest {
         choose("1 minute");
         control("Watch commands").click();
         Await.until("the page shows a sample", PATIENCE, () -> {
-            try (var wire = new Wire(cluster.masters().getFirst())) {
-                for (int i = 0; i < 200; i++) {
-                    wire.ask("ECHO", HOSTILE);
-                }
-            }
+            Wire.ask(cluster.masters().getFirst(), "EVAL", "for i = 1, 500 do redis.call('echo', ARGV[1]) end", "0", HOSTILE);
             return page().contains(HOSTILE) && page().contains("this is a sample");
         });
         takePictures("monitor");

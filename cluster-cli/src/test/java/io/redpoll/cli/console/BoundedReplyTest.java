@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 class BoundedReplyTest {
     private static BoundedReply reader(String lines, int bytesMax) {
-        return new BoundedReply(new ByteArrayInputStream(lines.replace("|", "\r\n").getBytes(UTF_8)), bytesMax);
+        return new BoundedReply(
+                new ByteArrayInputStream(lines.replace("|", "\r\n").getBytes(UTF_8)), bytesMax);
     }
 
     @Test

@@ -32,7 +32,9 @@ public final class ConfigWords {
     public static @Nullable List<byte[]> splitBytes(String line) {
         var bytes = StandardCharsets.ISO_8859_1;
         var words = split(new String(line.getBytes(StandardCharsets.UTF_8), bytes), bytes);
-        return words == null ? null : words.stream().map(word -> word.getBytes(bytes)).toList();
+        return words == null
+                ? null
+                : words.stream().map(word -> word.getBytes(bytes)).toList();
     }
 
     private static @Nullable List<String> split(String line, Charset charset) {
