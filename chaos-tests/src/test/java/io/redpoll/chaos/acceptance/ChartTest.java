@@ -93,7 +93,8 @@ class ChartTest {
 
     @Test
     void theConsoleKeepsRunningInItsOwnPod() throws IOException {
-        var manifests = rendered("--values", CHART.resolve("ci/cluster-values.yaml").toString());
+        var manifests =
+                rendered("--values", CHART.resolve("ci/cluster-values.yaml").toString());
         var pod = object("Deployment", "redpoll-console", manifests).at("/spec/template/spec");
         assertEquals("Always", pod.get("restartPolicy").asText());
         assertEquals("768Mi", pod.at("/containers/0/resources/limits/memory").asText());

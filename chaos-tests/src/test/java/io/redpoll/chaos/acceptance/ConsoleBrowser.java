@@ -8,16 +8,16 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import java.io.IOException;
-import org.junit.jupiter.api.extension.AfterAllCallback;
-import org.junit.jupiter.api.extension.AfterEachCallback;
-import org.junit.jupiter.api.extension.BeforeAllCallback;
-import org.junit.jupiter.api.extension.ExtensionContext;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Dimension;
 import org.openqa.selenium.Keys;
@@ -102,13 +102,17 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
 
     /// The first element that matches an XPath. Waits until it can be used.
     static WebElement find(String path) {
-        Await.until("the page has " + path, PATIENCE, () -> browser.findElement(By.xpath(path)).isEnabled());
+        Await.until(
+                "the page has " + path,
+                PATIENCE,
+                () -> browser.findElement(By.xpath(path)).isEnabled());
         return browser.findElement(By.xpath(path));
     }
 
     /// Replaces the text of the field with this name.
     static void type(String name, String text) {
-        find("//*[self::input or self::textarea][@name='%s']".formatted(name)).sendKeys(Keys.chord(Keys.CONTROL, "a"), text);
+        find("//*[self::input or self::textarea][@name='%s']".formatted(name))
+                .sendKeys(Keys.chord(Keys.CONTROL, "a"), text);
     }
 
     /// Selects the option whose text begins like this.
@@ -119,7 +123,10 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
     /// Presses a button of the open dialog, and waits until the dialog is gone.
     static void confirm(String action) {
         find("//dialog//button[.='%s']".formatted(action)).sendKeys(Keys.ENTER);
-        Await.until("the dialog is closed", PATIENCE, () -> browser.findElements(By.tagName("dialog")).isEmpty());
+        Await.until(
+                "the dialog is closed",
+                PATIENCE,
+                () -> browser.findElements(By.tagName("dialog")).isEmpty());
     }
 
     /// Returns when the page shows the result.
@@ -179,5 +186,4 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
                 done(result.violations.map(each => each.id + ": " + each.nodes.map(node => node.html).join(", ")));
                 """);
     }
-
 }

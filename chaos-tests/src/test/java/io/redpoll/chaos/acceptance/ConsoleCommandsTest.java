@@ -40,13 +40,18 @@ class ConsoleCommandsTest {
     private static void run(String line, String reply) {
         type("command", line + Keys.ENTER);
         Await.until("the reply to " + line + " contains " + reply, PATIENCE, () -> {
-            var last = browser().findElement(By.cssSelector(".exchanges > div:last-child")).getText();
+            var last = browser()
+                    .findElement(By.cssSelector(".exchanges > div:last-child"))
+                    .getText();
             return last.contains(line) && last.contains(reply);
         });
     }
 
     private static void awaitLine(String line) {
-        Await.until("the line is " + line, PATIENCE, () -> line.equals(find("//input").getDomProperty("value")));
+        Await.until(
+                "the line is " + line,
+                PATIENCE,
+                () -> line.equals(find("//input").getDomProperty("value")));
     }
 
     @Test
@@ -97,7 +102,12 @@ class ConsoleCommandsTest {
         choose("1 minute");
         control("Watch commands").click();
         Await.until("the page shows a sample", PATIENCE, () -> {
-            Wire.ask(cluster.masters().getFirst(), "EVAL", "for i = 1, 500 do redis.call('echo', ARGV[1]) end", "0", HOSTILE);
+            Wire.ask(
+                    cluster.masters().getFirst(),
+                    "EVAL",
+                    "for i = 1, 500 do redis.call('echo', ARGV[1]) end",
+                    "0",
+                    HOSTILE);
             return page().contains(HOSTILE) && page().contains("this is a sample");
         });
         takePictures("monitor");
@@ -105,7 +115,8 @@ class ConsoleCommandsTest {
         Await.until(
                 "the node is no longer monitored",
                 PATIENCE,
-                () -> !String.valueOf(Wire.ask(cluster.masters().getFirst(), "CLIENT", "LIST")).contains("cmd=monitor"));
+                () -> !String.valueOf(Wire.ask(cluster.masters().getFirst(), "CLIENT", "LIST"))
+                        .contains("cmd=monitor"));
     }
 
     private static void show(String key) {
@@ -116,7 +127,8 @@ class ConsoleCommandsTest {
 
     /// Presses a button in the last row that has this cell.
     private static void press(String cell, String button) {
-        find("(//tr[td[.='%s']]//button[.='%s'])[last()]".formatted(cell, button)).click();
+        find("(//tr[td[.='%s']]//button[.='%s'])[last()]".formatted(cell, button))
+                .click();
     }
 
     private static void awaitReply(ClusterUnderTest cluster, String reply, String... words) {

@@ -293,18 +293,19 @@ class ConsoleTest {
     void aPhoneShowsTheWholeMenu(ClusterUnderTest cluster) throws IOException {
         open(cluster);
         awaitText("The cluster is healthy");
-        browser().executeCdpCommand(
-                "Emulation.setDeviceMetricsOverride",
-                Map.of("width", 390, "height", 844, "deviceScaleFactor", 1, "mobile", false));
+        browser()
+                .executeCdpCommand(
+                        "Emulation.setDeviceMetricsOverride",
+                        Map.of("width", 390, "height", 844, "deviceScaleFactor", 1, "mobile", false));
         try {
             Files.write(PICTURES.resolve("phone.png"), browser().getScreenshotAs(OutputType.BYTES));
             assertEquals(
                     0L,
-                    browser().executeScript(
-                            "const page = document.documentElement; return page.scrollWidth - page.clientWidth"));
+                    browser()
+                            .executeScript(
+                                    "const page = document.documentElement; return page.scrollWidth - page.clientWidth"));
         } finally {
             browser().executeCdpCommand("Emulation.clearDeviceMetricsOverride", Map.of());
         }
     }
-
 }

@@ -76,7 +76,11 @@ public final class KeyScan {
     ///
     /// @param progress called once a second with the number of keys so far and the result for them
     public static Found search(
-            ClusterView view, Credentials credentials, Order order, int count, BiConsumer<Long, List<ScannedKey>> progress) {
+            ClusterView view,
+            Credentials credentials,
+            Order order,
+            int count,
+            BiConsumer<Long, List<ScannedKey>> progress) {
         var search = new KeyScan(credentials, order, count);
         try (var tasks = new Tasks<Boolean>()) {
             for (var shard : view.map().getShardsList()) {

@@ -146,7 +146,8 @@ public final class BackupCommand implements Callable<Integer> {
         try (var channels = new RpcChannels(options.credentials())) {
             int shards = options.map(seed.address(), channels).getShardsCount();
             if (options.isJson()) {
-                Json.print(terminal, Json.object().put("directory", to.toString()).put("shards", shards));
+                Json.print(
+                        terminal, Json.object().put("directory", to.toString()).put("shards", shards));
                 return;
             }
             terminal.line("All masters pause writes for at most %d ms.".formatted(holdMs));

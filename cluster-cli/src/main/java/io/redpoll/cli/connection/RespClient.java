@@ -218,7 +218,9 @@ public final class RespClient implements AutoCloseable {
     ///
     /// Closing this client closes the socket.
     public Socket handOver(List<String> words) {
-        return handOver(words.stream().map(word -> word.getBytes(StandardCharsets.UTF_8)).toArray(byte[][]::new));
+        return handOver(words.stream()
+                .map(word -> word.getBytes(StandardCharsets.UTF_8))
+                .toArray(byte[][]::new));
     }
 
     /// Like [#handOver(List)], but the arguments may be binary.

@@ -42,7 +42,9 @@ final class CommandLine {
         var rules = rules(words);
         rules.requireAllowed(isReadOnly);
         var chosen = body.path("node").asText("");
-        var node = chosen.isEmpty() ? nodeOfKey(words) : NodeAddress.of(session.monitor.view().find(chosen));
+        var node = chosen.isEmpty()
+                ? nodeOfKey(words)
+                : NodeAddress.of(session.monitor.view().find(chosen));
         var result = Json.object().put("node", node.toString());
         var warning = rules.warning();
         return warning == null || body.path("confirmed").asBoolean()
@@ -53,7 +55,8 @@ final class CommandLine {
     /// Finds the command or its subcommand in the server's table.
     private CommandRules rules(List<byte[]> words) {
         var name = Replies.shown(words.getFirst());
-        var info = Replies.list(Replies.list(docs.ask(session, "INFO", words.getFirst())).getFirst());
+        var info = Replies.list(
+                Replies.list(docs.ask(session, "INFO", words.getFirst())).getFirst());
         if (info.isEmpty() || name.contains("|")) {
             throw new OperatorException("unknown command '" + name + "'");
         }
@@ -93,15 +96,16 @@ final class CommandLine {
     private JsonNode send(NodeAddress node, List<byte[]> words, ObjectNode result) {
         try (var resp = new RespClient(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
             resp.call(List.of("READONLY")); // so that a replica serves reads
-            var reader = new BoundedReply(
-                    resp.handOver(words.toArray(byte[][]::new)).getInputStream(), REPLY_BYTES_MAX);
+            var reader =
+                    new BoundedReply(resp.handOver(words.toArray(byte[][]::new)).getInputStream(), REPLY_BYTES_MAX);
             var reply = reader.read();
             return result.put("reply", BoundedReply.text(reply))
                     .put("failed", reply instanceof BoundedReply.Status status && status.isError())
                     .put("cut", reader.isCut());
         } catch (SocketTimeoutException e) {
-            throw new OperatorException("no reply from %s within %d s. A command that waits for data is cancelled; any other may still be running"
-                    .formatted(node, TIMEOUT_SECONDS));
+            throw new OperatorException(
+                    "no reply from %s within %d s. A command that waits for data is cancelled; any other may still be running"
+                            .formatted(node, TIMEOUT_SECONDS));
         } catch (IOException e) {
             throw new OperatorException("no reply from %s: %s".formatted(node, e.getMessage()));
         }

@@ -49,8 +49,8 @@ record CommandRules(String name, List<String> flags) {
     /// @throws OperatorException if the command line does not run this command
     void requireAllowed(boolean isReadOnly) {
         if (CONNECTION_STATE.contains(name)) {
-            throw new OperatorException("each command has its own connection here, so this one would have no effect:"
-                    + " use redis-cli");
+            throw new OperatorException(
+                    "each command has its own connection here, so this one would have no effect:" + " use redis-cli");
         }
         if (STREAMING.contains(name)) {
             throw new OperatorException("the command line shows only one reply: use the page Monitor or redis-cli");

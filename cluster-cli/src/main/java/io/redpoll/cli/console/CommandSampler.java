@@ -49,7 +49,8 @@ final class CommandSampler {
     /// @param node the address of a node; empty for all masters
     void run(String node, Duration time, ConsoleApi.Events events) throws IOException {
         var view = session.monitor.view();
-        var nodes = node.isEmpty() ? Nodes.masters(view) : List.of(view.find(node).getId());
+        var nodes =
+                node.isEmpty() ? Nodes.masters(view) : List.of(view.find(node).getId());
         long endNs = System.nanoTime() + time.toNanos();
         try (var tasks = new Tasks<Boolean>()) {
             for (var id : nodes) {

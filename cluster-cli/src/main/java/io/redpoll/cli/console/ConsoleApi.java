@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.cli.activity.CommandLog;
 import io.redpoll.cli.activity.CommandLog.Reason;
 import io.redpoll.cli.activity.HotKeys;
-import io.redpoll.cli.activity.KeysCommand;
 import io.redpoll.cli.activity.KeyScan;
 import io.redpoll.cli.activity.KeyScan.Order;
+import io.redpoll.cli.activity.KeysCommand;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
@@ -22,7 +22,8 @@ import java.util.Set;
 
 /// Handles the requests of the console's web pages: reads, event streams and changes.
 final class ConsoleApi {
-    private static final Set<String> STREAMS = Set.of("overview", "activity", "large-keys", "expiring-keys", "monitor", "operation");
+    private static final Set<String> STREAMS =
+            Set.of("overview", "activity", "large-keys", "expiring-keys", "monitor", "operation");
     private static final int KEYS_COUNT = 20;
     private static final int COMMANDS_COUNT = 100;
     private static final int WATCH_SECONDS_MAX = 60;
@@ -87,8 +88,7 @@ final class ConsoleApi {
     }
 
     private static JsonNode hotKeys(Session session, Duration time) {
-        return KeysCommand.json(
-                HotKeys.search(session.monitor.view(), session.credentials, KEYS_COUNT, time));
+        return KeysCommand.json(HotKeys.search(session.monitor.view(), session.credentials, KEYS_COUNT, time));
     }
 
     private static JsonNode commands(Session session, Reason... reasons) {

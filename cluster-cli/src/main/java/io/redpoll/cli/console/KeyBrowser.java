@@ -193,7 +193,9 @@ final class KeyBrowser {
         var rows = to.putArray("rows");
         for (var each : entries) {
             var entry = (List<?>) each;
-            rows.addArray().add(cell((byte[]) entry.getFirst())).add(cell(joined((List<?>) entry.getLast()).getBytes(UTF_8)));
+            rows.addArray()
+                    .add(cell((byte[]) entry.getFirst()))
+                    .add(cell(joined((List<?>) entry.getLast()).getBytes(UTF_8)));
         }
         if (entries.size() == PART) {
             to.put("next", shown(((List<?>) entries.getLast()).getFirst()));

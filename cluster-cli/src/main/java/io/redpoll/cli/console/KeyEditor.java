@@ -71,21 +71,33 @@ final class KeyEditor {
         var old = old(body, 0);
         long index = body.path("index").asLong();
         switch (body.path("type").asText()) {
-            case "hash" -> transaction(resp, key,
-                    () -> is(old(body, 1), Replies.of(resp, "HGET", key, old)),
-                    List.of(List.of("HSETEX", key, "KEEPTTL", "FIELDS", 1, old, value(body, 1))));
-            case "list" -> transaction(resp, key,
-                    () -> is(old, Replies.of(resp, "LINDEX", key, index)),
-                    List.of(List.of("LSET", key, index, value(body, 0))));
-            case "set" -> transaction(resp, key,
-                    () -> isDone(Replies.of(resp, "SISMEMBER", key, old)),
-                    // In this order, the set is never empty, so it keeps its expiry.
-                    Arrays.equals(old, value(body, 0))
-                            ? List.of()
-                            : List.of(List.of("SADD", key, value(body, 0)), List.of("SREM", key, old)));
-            case "zset" -> transaction(resp, key,
-                    () -> is(old(body, 1), Replies.of(resp, "ZSCORE", key, old)),
-                    List.of(List.of("ZADD", key, value(body, 1), old)));
+            case "hash" ->
+                transaction(
+                        resp,
+                        key,
+                        () -> is(old(body, 1), Replies.of(resp, "HGET", key, old)),
+                        List.of(List.of("HSETEX", key, "KEEPTTL", "FIELDS", 1, old, value(body, 1))));
+            case "list" ->
+                transaction(
+                        resp,
+                        key,
+                        () -> is(old, Replies.of(resp, "LINDEX", key, index)),
+                        List.of(List.of("LSET", key, index, value(body, 0))));
+            case "set" ->
+                transaction(
+                        resp,
+                        key,
+                        () -> isDone(Replies.of(resp, "SISMEMBER", key, old)),
+                        // In this order, the set is never empty, so it keeps its expiry.
+                        Arrays.equals(old, value(body, 0))
+                                ? List.of()
+                                : List.of(List.of("SADD", key, value(body, 0)), List.of("SREM", key, old)));
+            case "zset" ->
+                transaction(
+                        resp,
+                        key,
+                        () -> is(old(body, 1), Replies.of(resp, "ZSCORE", key, old)),
+                        List.of(List.of("ZADD", key, value(body, 1), old)));
             default -> throw new OperatorException("elements of this type cannot be changed");
         }
     }
@@ -101,7 +113,9 @@ final class KeyEditor {
                 // LREM finds an element by its value, which other elements may have too.
                 long index = body.path("index").asLong();
                 var unique = UUID.randomUUID().toString();
-                transaction(resp, key,
+                transaction(
+                        resp,
+                        key,
                         () -> is(old, Replies.of(resp, "LINDEX", key, index)),
                         List.of(List.of("LSET", key, index, unique), List.of("LREM", key, 1, unique)));
             }
@@ -119,7 +133,8 @@ final class KeyEditor {
             }
             Replies.of(resp, "MULTI");
             commands.forEach(command -> Replies.of(resp, command.toArray()));
-            if (resp.call(List.of("EXEC")) instanceof Object reply) {
+            var reply = resp.call(List.of("EXEC"));
+            if (reply != null) {
                 Replies.require(reply);
                 Replies.list(reply).forEach(Replies::require);
                 return;

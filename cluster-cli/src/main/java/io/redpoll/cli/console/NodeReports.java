@@ -77,7 +77,11 @@ final class NodeReports {
 
     /// The latest refused logins and commands.
     static JsonNode aclLog(Session session) {
-        return table(session, allNodes(session), "timestamp-last-updated", ROWS_MAX,
+        return table(
+                session,
+                allNodes(session),
+                "timestamp-last-updated",
+                ROWS_MAX,
                 resp -> list(Replies.of(resp, "ACL", "LOG", ROWS_MAX)).stream()
                         .map(entry -> Replies.fields(list(entry)))
                         .toList());
@@ -92,7 +96,8 @@ final class NodeReports {
     }
 
     private static List<ObjectNode> slots(RespClient resp, String metric) {
-        var reply = resp.call(List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(SLOTS_MAX)));
+        var reply =
+                resp.call(List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(SLOTS_MAX)));
         if (reply instanceof String refusal && refusal.contains("sort metric")) {
             throw new OperatorException(resp.address()
                     + " counts only the keys of its slots. To measure their load, run CONFIG SET"
@@ -107,19 +112,27 @@ final class NodeReports {
     }
 
     private static List<String> allNodes(Session session) {
-        return session.monitor.view().map().getNodesList().stream().map(NodeEntry::getId).toList();
+        return session.monitor.view().map().getNodesList().stream()
+                .map(NodeEntry::getId)
+                .toList();
     }
 
     /// Asks the nodes in parallel. Returns the `rows` with the highest values in a column, and the `silent` nodes.
     private static JsonNode table(
-            Session session, List<String> nodes, String column, int rowsMax, Function<RespClient, List<ObjectNode>> report) {
+            Session session,
+            List<String> nodes,
+            String column,
+            int rowsMax,
+            Function<RespClient, List<ObjectNode>> report) {
         var view = session.monitor.view();
         var silent = ConcurrentHashMap.<NodeAddress>newKeySet();
         var reports = Parallel.ask(nodes, id -> {
             var node = view.address(id);
             if (view.status(id) != null) {
                 try (var resp = new RespClient(node, session.credentials)) {
-                    return report.apply(resp).stream().map(row -> row.put("node", node.toString())).toList();
+                    return report.apply(resp).stream()
+                            .map(row -> row.put("node", node.toString()))
+                            .toList();
                 } catch (NoAnswerException e) {
                     // The result names this node as silent.
                 }
@@ -128,11 +141,13 @@ final class NodeReports {
             return List.<ObjectNode>of();
         });
         var root = Json.object();
-        root.putArray("rows").addAll(reports.stream()
-                .flatMap(List::stream)
-                .sorted(Comparator.comparingLong(row -> -row.path(column).asLong()))
-                .limit(rowsMax)
-                .toList());
+        root.putArray("rows")
+                .addAll(reports.stream()
+                        .flatMap(List::stream)
+                        .sorted(Comparator.comparingLong(
+                                row -> -row.path(column).asLong()))
+                        .limit(rowsMax)
+                        .toList());
         new SilentNodes(List.copyOf(silent)).addTo(root);
         return root;
     }

@@ -49,9 +49,11 @@ final class OperationLimits {
         }
         var address = NodeAddress.parse(text);
         var known = view.map().getNodesList().stream().flatMap(node -> Stream.of(node.getHost(), node.getHostname()));
-        if (address.host().isEmpty() || Stream.concat(known, newHosts.stream()).noneMatch(address.host()::equalsIgnoreCase)) {
-            throw new OperatorException("the cluster has no node on %s yet. To allow this host, start the console with --new-hosts %s"
-                    .formatted(address.host(), address.host()));
+        if (address.host().isEmpty()
+                || Stream.concat(known, newHosts.stream()).noneMatch(address.host()::equalsIgnoreCase)) {
+            throw new OperatorException(
+                    "the cluster has no node on %s yet. To allow this host, start the console with --new-hosts %s"
+                            .formatted(address.host(), address.host()));
         }
         return address;
     }

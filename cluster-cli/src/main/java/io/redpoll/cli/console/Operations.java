@@ -56,14 +56,17 @@ final class Operations {
 
     private String planText(Session session, JsonNode request) {
         var output = new OperationOutput();
-        command(session, request, output.terminal(), true).getAsInt();
+        if (command(session, request, output.terminal(), true).getAsInt() != 0) {
+            throw new OperatorException(output.text());
+        }
         return output.text();
     }
 
     /// Starts an operation if its plan is still the one that the user saw. A plan that depends on the keys or the load
     /// changes all the time, so it is not compared.
     JsonNode start(Session session, JsonNode request) {
-        if (measure(request) == Measure.SLOTS && !planText(session, request).equals(request.path("plan").asText())) {
+        if (measure(request) == Measure.SLOTS
+                && !planText(session, request).equals(request.path("plan").asText())) {
             throw new OperatorException("the cluster has changed since the plan was made: look at the new plan");
         }
         var output = new OperationOutput();
@@ -74,7 +77,8 @@ final class Operations {
             if (before != null && !before.exitCode.isDone()) {
                 throw new OperatorException("another operation is still running");
             }
-            last = new Started(request.path("operation").asText(), session.user, System.currentTimeMillis(), output, task);
+            last = new Started(
+                    request.path("operation").asText(), session.user, System.currentTimeMillis(), output, task);
         }
         Thread.ofPlatform().daemon().name("operation").start(task);
         return Json.object();
@@ -87,13 +91,24 @@ final class Operations {
         var view = session.monitor.view();
         var node = request.path("node").asText();
         return switch (name) {
-            case "rebalance" -> new RebalanceCommand(terminal, MoveOptions.of(options, isDryRun), measure(request))::call;
-            case "remove" -> new RemoveCommand(terminal, MoveOptions.of(options, isDryRun), view.find(node).getId())::call;
+            case "rebalance" ->
+                new RebalanceCommand(terminal, MoveOptions.of(options, isDryRun), measure(request))::call;
+            case "remove" ->
+                new RemoveCommand(
+                        terminal,
+                        MoveOptions.of(options, isDryRun),
+                        view.find(node).getId())::call;
             case "add" -> {
                 var master = request.path("replicaOf").asText("");
-                yield new AddCommand(terminal, options, limits.newNode(node, view), master.isEmpty() ? null : master, isDryRun)::call;
+                yield new AddCommand(
+                                terminal,
+                                options,
+                                limits.newNode(node, view),
+                                master.isEmpty() ? null : master,
+                                isDryRun)::call;
             }
-            default -> new BackupCommand(terminal, options, limits.backupDirectory(), limits.backupsKept(), isDryRun)::call;
+            default ->
+                new BackupCommand(terminal, options, limits.backupDirectory(), limits.backupsKept(), isDryRun)::call;
         };
     }
 

@@ -65,7 +65,11 @@ public final class AddCommand implements Callable<Integer> {
 
     /// @param replicaOf a node of the shard that it joins; null for a new shard
     public AddCommand(
-            Terminal terminal, ClusterOptions options, NodeAddress address, @Nullable String replicaOf, boolean isDryRun) {
+            Terminal terminal,
+            ClusterOptions options,
+            NodeAddress address,
+            @Nullable String replicaOf,
+            boolean isDryRun) {
         this(terminal);
         this.options = options;
         this.address = address;
@@ -100,7 +104,10 @@ public final class AddCommand implements Callable<Integer> {
             terminal.line(address + " becomes the master of a new shard. It has no slots until you rebalance.");
         } else {
             terminal.line("%s becomes a replica of %s in %s, and copies its data."
-                    .formatted(address, view.address(master), view.requireShardOf(master).getName()));
+                    .formatted(
+                            address,
+                            view.address(master),
+                            view.requireShardOf(master).getName()));
         }
     }
 
