@@ -66,7 +66,8 @@ class ConsoleTest {
         awaitText(cluster.masters().getFirst().address());
         takePictures("overview");
         var downloaded = browser().executeScript("""
-                return performance.getEntries().filter(file => file.name.startsWith("http") && !file.name.includes("/api/"))
+                return performance.getEntries()
+                        .filter(file => file.name.startsWith("http") && !file.name.includes("/api/"))
                         .reduce((sum, file) => sum + file.encodedBodySize, 0)""");
         assertTrue(downloaded instanceof Long bytes && bytes > 0 && bytes <= 300_000, downloaded + " bytes");
 
