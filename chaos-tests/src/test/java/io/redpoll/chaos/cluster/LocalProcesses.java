@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A cluster of processes on loopback: masters with an equal number of replicas, and three sentinels, which create the
-/// cluster.
+/// A cluster of processes, by default on loopback: masters with an equal number of replicas, and three sentinels, which
+/// create the cluster.
 public final class LocalProcesses implements ClusterUnderTest {
     private final LocalServers servers;
     private final Path secretFile;
@@ -29,7 +29,12 @@ public final class LocalProcesses implements ClusterUnderTest {
 
     /// @param replicas number of replicas of each master
     public LocalProcesses(String name, int masters, int replicas, String... options) throws IOException {
-        servers = new LocalServers(name);
+        this(name, Hosts.LOOPBACK, masters, replicas, options);
+    }
+
+    /// @param hosts where the servers run; closed together with the cluster
+    public LocalProcesses(String name, Hosts hosts, int masters, int replicas, String... options) throws IOException {
+        servers = new LocalServers(name, hosts);
         secretFile = servers.directory().resolve("secret.conf");
         secrets(SECRET);
         var sentinels =
@@ -68,7 +73,7 @@ public final class LocalProcesses implements ClusterUnderTest {
                 sentinel down-after-milliseconds * 1000
                 sentinel create-cluster %d %d
                 """.formatted(
-                        sentinel.port(), sentinel.host(), home, secretFile, addresses(all, " "), masters, replicas));
+                        sentinel.port(), servers.bind(), home, secretFile, addresses(all, " "), masters, replicas));
         return List.of(Programs.sentinel(), configuration.toString());
     }
 
@@ -136,6 +141,11 @@ public final class LocalProcesses implements ClusterUnderTest {
     @Override
     public void restart(ClusterServer member) throws IOException {
         servers.server(member).startAndAwait(LocalServers.START);
+    }
+
+    /// Starts all servers at the same time, after all have ended; returns when they answer.
+    public void restartAll() throws IOException {
+        servers.start();
     }
 
     @Override

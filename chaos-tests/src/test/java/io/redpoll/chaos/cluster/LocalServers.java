@@ -1,7 +1,6 @@
 package io.redpoll.chaos.cluster;
 
 import io.redpoll.chaos.cluster.ClusterServer.Kind;
-import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -13,20 +12,25 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Servers as processes on loopback, with free ports. All data is in one directory below `target`, which is deleted at
-/// the end unless a test has failed.
+/// Servers as processes, by default on loopback with free ports. All data is in one directory below `target`, which is
+/// deleted at the end unless a test has failed.
 public final class LocalServers implements AutoCloseable {
     /// Enough for nine JVMs that start at the same time on a busy machine.
     public static final Duration START = Duration.ofMinutes(2);
 
-    private static final String HOST = "127.0.0.1";
-
+    private final Hosts hosts;
     private final Path directory;
     private final Map<ClusterServer, ServerProcess> servers = new LinkedHashMap<>();
     private boolean failed;
 
     /// @param name the name of the directory for the data
     public LocalServers(String name) {
+        this(name, Hosts.LOOPBACK);
+    }
+
+    /// @param hosts closed together with the servers
+    LocalServers(String name, Hosts hosts) {
+        this.hosts = hosts;
         directory = Path.of(
                         "target", "runs", name + "-" + ProcessHandle.current().pid())
                 .toAbsolutePath();
@@ -37,16 +41,20 @@ public final class LocalServers implements AutoCloseable {
         }
     }
 
+    /// The address at which each server listens.
+    String bind() {
+        return hosts.bind();
+    }
+
     public Path directory() {
         return directory;
     }
 
     /// Creates a member with a directory and a port, which can then be [added][#add(ClusterServer, List)].
     public ClusterServer member(Kind kind) {
-        int port = Ports.take(1);
-        var member = new ClusterServer((kind == Kind.NODE ? "node-" : "sentinel-") + port, kind, HOST, port);
+        var member = hosts.add(kind);
         try {
-            Files.createDirectories(home(member));
+            hosts.prepare(member, Files.createDirectories(home(member)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -76,13 +84,13 @@ public final class LocalServers implements AutoCloseable {
     }
 
     public void add(ClusterServer member, List<String> command) {
-        servers.put(member, new ServerProcess(member, directory, command));
+        servers.put(member, new ServerProcess(member, directory, hosts.command(member, command)));
     }
 
     /// Adds a node with its port, address and directory, and with these options.
     public ClusterServer addNode(List<String> options) {
         var node = member(Kind.NODE);
-        var command = new ArrayList<>(List.of(Programs.node(), "--port", "" + node.port(), "--bind", node.host()));
+        var command = new ArrayList<>(List.of(Programs.node(), "--port", "" + node.port(), "--bind", hosts.bind()));
         command.addAll(List.of("--dir", home(node).toString()));
         command.addAll(options);
         add(node, command);
@@ -126,6 +134,7 @@ public final class LocalServers implements AutoCloseable {
     @Override
     public void close() {
         servers.values().forEach(ServerProcess::close);
+        hosts.close();
         if (failed) {
             System.err.println("Logs and data of the failed run are in " + directory);
         } else {

@@ -119,6 +119,16 @@ public final class Programs {
         }
     }
 
+    /// Runs a program of the system that must succeed.
+    ///
+    /// @throws AssertionError with its output if it fails
+    static void require(String... command) {
+        var outcome = run(Duration.ofMinutes(1), command);
+        if (outcome.code() != 0) {
+            throw new AssertionError(String.join(" ", command) + " failed: " + outcome.output());
+        }
+    }
+
     /// Runs `cluster-cli` and waits for its end, like [#run(Duration, String...)].
     ///
     /// @param words the command and its options

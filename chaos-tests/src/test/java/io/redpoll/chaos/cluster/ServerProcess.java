@@ -85,10 +85,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private void signal(String name) {
-        var outcome = Programs.run(Duration.ofSeconds(10), "kill", "-" + name, "" + pid());
-        if (outcome.code() != 0) {
-            throw new AssertionError("no SIG" + name + " for " + member + ": " + outcome.output());
-        }
+        Programs.require("kill", "-" + name, "" + pid());
     }
 
     /// Stops the server with SIGTERM; returns the exit code.

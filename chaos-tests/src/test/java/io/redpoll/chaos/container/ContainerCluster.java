@@ -11,6 +11,7 @@ import com.github.dockerjava.api.model.Volume;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.ClusterServer.Kind;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
+import io.redpoll.chaos.cluster.HostNames;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
@@ -93,7 +94,7 @@ public final class ContainerCluster implements ClusterUnderTest {
 
     private static List<ClusterServer> members(String name, int count, Kind kind, int port) {
         return IntStream.range(0, count)
-                .mapToObj(i -> new ClusterServer(name + "-" + i, kind, ContainerNames.of(name + "-" + i), port))
+                .mapToObj(i -> new ClusterServer(name + "-" + i, kind, HostNames.of(name + "-" + i), port))
                 .toList();
     }
 
@@ -152,7 +153,7 @@ public final class ContainerCluster implements ClusterUnderTest {
     }
 
     private void publish(ClusterServer member) {
-        ContainerNames.add(member.host(), address(member));
+        HostNames.add(member.host(), address(member));
     }
 
     /// The current IP address of a server in the container network.
@@ -194,7 +195,7 @@ public final class ContainerCluster implements ClusterUnderTest {
     @Override
     public void kill(ClusterServer member) {
         container(member).stop(); // by SIGKILL
-        ContainerNames.remove(member.host());
+        HostNames.remove(member.host());
     }
 
     /// Kills several containers at about the same time.

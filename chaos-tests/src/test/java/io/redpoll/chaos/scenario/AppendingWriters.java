@@ -5,7 +5,6 @@ import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.chaos.history.Outcome;
 import io.redpoll.testing.Await;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,22 +31,20 @@ final class AppendingWriters implements AutoCloseable {
     private static final String SEPARATOR = ";";
     private static final long REPLICATION_MS_MAX = 100;
     private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(5);
 
     /// Distinguishes the lists from those of earlier tests.
     private final long run = System.nanoTime();
 
     private final AppendHistory history;
     private final HostAndPort seed;
-    private final List<Thread> threads = new ArrayList<>();
-    private volatile boolean stopping;
+    private final ClientThreads threads = new ClientThreads();
 
     AppendingWriters(ClusterServer seed, int writers, AppendHistory history) {
         this.seed = new HostAndPort(seed.host(), seed.port());
         this.history = history;
         for (int i = 0; i < writers; i++) {
             var name = "w" + i;
-            threads.add(Thread.ofPlatform().name("writer " + name).start(() -> write(name)));
+            threads.start("writer " + name, () -> write(name));
         }
     }
 
@@ -76,17 +73,17 @@ final class AppendingWriters implements AutoCloseable {
     private void write(String writer) {
         var lists = lists(writer);
         try (var client = client(seed, 1)) {
-            for (int number = 0; !stopping; number++) {
+            for (int number = 0; !threads.isStopping(); number++) {
                 var list = lists.get(number % lists.size());
                 var element = writer + "-" + number;
                 var outcome = append(client, list, element);
-                while (outcome == Outcome.REFUSED && !stopping) {
-                    pause();
+                while (outcome == Outcome.REFUSED && !threads.isStopping()) {
+                    ClientThreads.pause();
                     outcome = append(client, list, element);
                 }
                 history.add(list, element, outcome);
                 if (outcome == Outcome.UNKNOWN) {
-                    pause();
+                    ClientThreads.pause();
                 }
             }
         }
@@ -113,14 +110,6 @@ final class AppendingWriters implements AutoCloseable {
                 .anyMatch(JedisDataException.class::isInstance);
     }
 
-    private static void pause() {
-        try {
-            Thread.sleep(PAUSE_AFTER_FAILURE);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
     /// Waits until this many more writes were answered.
     void awaitWrites(int count, String when) {
         long wanted = history.answered() + count;
@@ -129,15 +118,7 @@ final class AppendingWriters implements AutoCloseable {
 
     /// Lets each writer complete its current write.
     void stop() throws InterruptedException {
-        stopping = true;
-        for (var thread : threads) {
-            thread.join(Duration.ofSeconds(30));
-            if (thread.isAlive()) {
-                var where = new AssertionError(thread.getName() + " hangs");
-                where.setStackTrace(thread.getStackTrace());
-                throw where;
-            }
-        }
+        threads.stop();
     }
 
     /// The present content of the lists.
@@ -154,7 +135,6 @@ final class AppendingWriters implements AutoCloseable {
 
     @Override
     public void close() {
-        stopping = true;
-        threads.forEach(Thread::interrupt);
+        threads.close();
     }
 }

@@ -2,66 +2,66 @@ package io.redpoll.chaos.scenario;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.chaos.cluster.ClusterServer;
+import io.redpoll.chaos.cluster.Hosts;
 import io.redpoll.chaos.cluster.LeadershipWatch;
 import io.redpoll.chaos.cluster.LocalProcesses;
-import io.redpoll.chaos.history.AppendChecker;
-import io.redpoll.chaos.history.AppendHistory;
-import io.redpoll.chaos.history.Outcome;
-import io.redpoll.chaos.history.RegisterHistory;
-import io.redpoll.testing.Await;
-import java.time.Duration;
+import io.redpoll.chaos.cluster.Machines;
+import io.redpoll.chaos.scenario.ShardFaults.Fault;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// `replication-mode strict`, while masters and replicas are killed, paused and stopped: no acknowledged write is lost,
-/// and no read is stale.
+/// `replication-mode strict` under [faults][ShardFaults] of processes, network and disks: no acknowledged write is lost
+/// or duplicated, and no read is stale.
+///
+/// Faults of the network and of disks need [Machines]. Without these, only processes fail.
 @Tag("slow")
 class StrictReplicationTest {
-    /// For a long run: `-Dstrict.rounds=150`.
+    /// Number of faults in each run. For a long run: `-Dstrict.rounds=160`.
     private static final int ROUNDS = Integer.getInteger("strict.rounds", 5);
 
-    private static final int CLIENTS = 4;
-    private static final int ANSWERS_A_ROUND = 300;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    /// Chooses the faults and their order. To repeat a run: `-Dstrict.seed=…`.
+    private final long seed = Long.getLong("strict.seed", System.nanoTime());
+
+    private final Random random = new Random(seed);
+    private final Map<String, Tally> tallies = new TreeMap<>();
+
+    /// What happened during some faults.
+    ///
+    /// @param failovers number of faults after which another node was the master
+    private record Tally(int faults, int failovers, long acknowledged) {
+        Tally plus(Tally other) {
+            return new Tally(faults + other.faults, failovers + other.failovers, acknowledged + other.acknowledged);
+        }
+
+        void print(String name) {
+            System.out.printf("%-32s %4d faults %4d failovers %9d acknowledged%n", name, faults, failovers, acknowledged);
+        }
+    }
 
     @ParameterizedTest
     @ValueSource(strings = {"quorum", "lease"})
     void nothingThatAClientWasToldIsEverUndone(String reads) throws Exception {
-        long seed = System.nanoTime();
-        var random = new Random(seed);
-        var appends = new AppendHistory();
-        var registers = new RegisterHistory();
-        try (var cluster =
-                new LocalProcesses("strict-" + reads, 1, 2, "--replication-mode", "strict", "--strict-reads", reads)) {
+        System.out.println("strict-reads " + reads + ", seed " + seed);
+        var hosts = Machines.areAvailable() ? new Machines() : Hosts.LOOPBACK;
+        String[] options = {"--replication-mode", "strict", "--strict-reads", reads};
+        try (var cluster = new LocalProcesses("strict-" + reads, hosts, 1, 2, options)) {
             try {
                 cluster.start();
-                var node = cluster.nodes().getFirst();
                 try (var watch = new LeadershipWatch(cluster.nodes());
-                        var writers = new AppendingWriters(node, CLIENTS, appends);
-                        var clients = new RegisterClients(node, CLIENTS, registers, random)) {
-                    for (int round = 0; round < ROUNDS; round++) {
-                        clients.awaitAnswers(ANSWERS_A_ROUND, "before fault " + round);
-                        breakSomething(cluster, round, clients);
-                    }
-                    writers.stop();
-                    clients.stop();
-                    var verdict = AppendChecker.check(appends, writers.found(), append -> false);
-                    System.out.printf(
-                            "%s, %d faults, seed %d: %d appends acknowledged, %d unknown, %d other operations, %d reigns%n",
-                            reads,
-                            ROUNDS,
-                            seed,
-                            appends.answered(),
-                            appends.count(Outcome.UNKNOWN),
-                            clients.answered(),
-                            watch.seen().count());
-                    assertEquals(List.of(), verdict.violations(), "seed " + seed);
-                    assertEquals(List.of(), registers.violations(), "seed " + seed);
+                        var workloads = new Workloads(cluster.nodes(), random)) {
+                    inject(new ShardFaults(cluster, workloads, random), hosts);
+                    var violations = workloads.stopAndCheck(cluster);
+                    report(workloads);
+                    assertEquals(List.of(), violations, "seed " + seed);
                     assertEquals(Map.of(), watch.seen().split(), "seed " + seed);
                 }
             } catch (Exception | AssertionError e) {
@@ -71,49 +71,37 @@ class StrictReplicationTest {
         }
     }
 
-    private static void breakSomething(LocalProcesses cluster, int round, RegisterClients clients) throws Exception {
-        var master = cluster.masters().getFirst();
-        switch (round % 5) {
-            case 0 -> replaceWhile(cluster, master, clients, () -> cluster.kill(master), () -> cluster.restart(master));
-            case 1 -> replaceWhile(cluster, master, clients, () -> cluster.pause(master), () -> cluster.resume(master));
-            case 2 -> {
-                var replica = cluster.replicasOf(master).getFirst();
-                cluster.kill(replica);
-                clients.awaitAnswers(ANSWERS_A_ROUND, "without " + replica);
-                cluster.restart(replica);
-            }
-            case 3 -> {
-                cluster.terminate(master, PATIENCE);
-                clients.awaitAnswers(ANSWERS_A_ROUND, "after the stop of " + master);
-                cluster.restart(master);
-            }
-            default -> {
-                cluster.kill(master);
-                cluster.restart(master); // before or after another node leads
-            }
+    /// Injects all kinds of faults in a random order, then again in another order, until the rounds are over.
+    private void inject(ShardFaults faults, Hosts hosts) throws Exception {
+        var kinds = new ArrayList<>(faults.ofProcesses());
+        if (hosts instanceof Machines machines) {
+            kinds.addAll(faults.ofNetwork(machines));
+            kinds.addAll(faults.ofDisks(machines));
         }
-        cluster.awaitHealth(PATIENCE);
-    }
-
-    @FunctionalInterface
-    private interface Step {
-        void run() throws Exception;
-    }
-
-    private static void replaceWhile(
-            LocalProcesses cluster, ClusterServer master, RegisterClients clients, Step begin, Step end)
-            throws Exception {
-        var replicas = cluster.replicasOf(master);
-        begin.run();
-        Await.until("another node leads in place of " + master, PATIENCE, () -> {
-            for (var replica : replicas) {
-                if (KilledMastersTest.isMaster(replica)) {
-                    return true;
-                }
+        faults.awaitRecovery();
+        for (int round = 0; round < ROUNDS; round++) {
+            if (round % kinds.size() == 0) {
+                Collections.shuffle(kinds, random);
             }
-            return false;
-        });
-        clients.awaitAnswers(ANSWERS_A_ROUND, "without " + master);
-        end.run();
+            inject(faults, kinds.get(round % kinds.size()));
+        }
+    }
+
+    private void inject(ShardFaults faults, Fault fault) throws Exception {
+        var workloads = faults.workloads();
+        long before = workloads.answered();
+        var master = faults.cluster().masterOf(0);
+        System.out.println(LocalTime.now(ZoneId.systemDefault()) + " " + fault.name() + ", the master is " + master);
+        fault.injection().run(master);
+        faults.awaitRecovery();
+        workloads.awaitAnswersOfEach("after: " + fault.name());
+        int failovers = faults.cluster().masterOf(0).equals(master) ? 0 : 1;
+        tallies.merge(fault.name(), new Tally(1, failovers, workloads.answered() - before), Tally::plus);
+    }
+
+    private void report(Workloads workloads) {
+        tallies.forEach((name, tally) -> tally.print(name));
+        tallies.values().stream().reduce(Tally::plus).ifPresent(total -> total.print("total"));
+        System.out.println(workloads);
     }
 }

@@ -1,4 +1,4 @@
-package io.redpoll.chaos.container;
+package io.redpoll.chaos.cluster;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -9,32 +9,32 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/// Makes the JVM of the tests resolve the names of containers, so that clients can follow redirects.
+/// Makes the JVM of the tests resolve the names of containers and [Machines], so that clients can follow redirects.
 ///
 /// All other names are resolved by the system.
-public final class ContainerNames extends InetAddressResolverProvider {
+public final class HostNames extends InetAddressResolverProvider {
     /// A domain that is reserved for tests (RFC 6761).
     private static final String DOMAIN = ".test";
 
     private static final Map<String, String> ADDRESSES = new ConcurrentHashMap<>();
 
-    public ContainerNames() {
-        // A restarted container may have another address.
+    public HostNames() {
+        // A restarted server may have another address.
         Security.setProperty("networkaddress.cache.ttl", "0");
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
         System.setProperty("networkaddress.cache.ttl", "0"); // read by gRPC
     }
 
-    /// The name of a container in this domain.
-    static String of(String container) {
-        return container + DOMAIN;
+    /// The name of a host in this domain.
+    public static String of(String host) {
+        return host + DOMAIN;
     }
 
-    static void add(String name, String address) {
+    public static void add(String name, String address) {
         ADDRESSES.put(name, address);
     }
 
-    static void remove(String name) {
+    public static void remove(String name) {
         ADDRESSES.remove(name);
     }
 
@@ -64,6 +64,6 @@ public final class ContainerNames extends InetAddressResolverProvider {
 
     @Override
     public String name() {
-        return "containers under test";
+        return "hosts under test";
     }
 }
