@@ -1,8 +1,47 @@
-"""A steady load of many clients, run by the benchmarks' own Java program, and the times of its commands."""
+"""Loads for a server: redis-benchmark, and a steady load of many clients, run by the benchmarks' own Java program."""
 
+import csv
+import io
+import shutil
 import subprocess
 
 import servers
+
+
+class Benchmark:
+    """One test of redis-benchmark. `options` has keys, value, clients, threads, cores, warm_up and seconds."""
+
+    def __init__(self, server, options, words, pipeline):
+        self.server = server
+        self.options = options
+        self.words = words
+        self.pipeline = pipeline
+        self.requests = 20_000 * min(pipeline, 16)
+
+    def warm_up(self):
+        """Warms up the server, and finds the number of requests for a run of the wanted length."""
+        self.requests = max(self.requests, int(self.run()[0] * self.options.warm_up))
+        self.requests = max(10_000, int(self.run()[0] * self.options.seconds))
+
+    def run(self):
+        """Runs redis-benchmark once. Returns operations a second, and user and system µs of the server for each."""
+        server, options, requests = self.server, self.options, self.requests
+        command = ["redis-benchmark", "-p", str(server.port), "-n", str(requests), "-r", str(options.keys),
+                   "-d", str(options.value), "-c", str(options.clients), "-P", str(self.pipeline), "--csv"]
+        if options.threads:
+            command += ["--threads", str(options.threads)]
+        command += self.words
+        if shutil.which("taskset"):
+            command = ["taskset", "-c", options.cores] + command
+        before = server.cpu_seconds()
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        after = server.cpu_seconds()
+        rows = [row for row in csv.reader(io.StringIO(done.stdout)) if len(row) > 1 and row[0] != "test"]
+        if done.returncode or not rows:
+            raise SystemExit("redis-benchmark against %s failed: %s" % (server.name, done.stderr or done.stdout))
+        return (float(rows[-1][1]),
+                (after[0] - before[0]) / requests * 1e6,
+                (after[1] - before[1]) / requests * 1e6)
 
 
 class Window:

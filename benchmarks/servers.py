@@ -167,6 +167,14 @@ class Server:
         raise SystemExit("%s's INFO has no %s" % (self.name, field))
 
 
+def await_that(what, holds, seconds=60):
+    deadline = time.monotonic() + seconds
+    while not holds():
+        if time.monotonic() > deadline:
+            raise SystemExit("not within %d s: %s" % (seconds, what))
+        time.sleep(0.02)
+
+
 def cpu_seconds(pid):
     """User and system time of a process since it started."""
     with open("/proc/%d/stat" % pid, encoding="ascii") as stat:

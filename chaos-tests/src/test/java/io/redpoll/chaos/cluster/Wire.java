@@ -55,7 +55,7 @@ public final class Wire implements AutoCloseable {
 
     /// Sends a command and returns its reply: a String, a Long, a List of replies, a [Failure], or null.
     public @Nullable Object ask(String... command) throws IOException {
-        send(command);
+        send(List.of(List.of(command)));
         return read();
     }
 
@@ -64,19 +64,23 @@ public final class Wire implements AutoCloseable {
         return String.valueOf(ask(command));
     }
 
-    private void send(String... command) throws IOException {
+    /// Sends commands as one pipeline, without waiting for [their replies][#read()].
+    public void send(List<List<String>> commands) throws IOException {
         var request = new ByteArrayOutputStream();
-        request.writeBytes(("*" + command.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-        for (var word : command) {
-            byte[] bytes = word.getBytes(StandardCharsets.UTF_8);
-            request.writeBytes(("$" + bytes.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-            request.writeBytes(bytes);
-            request.writeBytes(new byte[] {'\r', '\n'});
+        for (var command : commands) {
+            request.writeBytes(("*" + command.size() + "\r\n").getBytes(StandardCharsets.US_ASCII));
+            for (var word : command) {
+                byte[] bytes = word.getBytes(StandardCharsets.UTF_8);
+                request.writeBytes(("$" + bytes.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
+                request.writeBytes(bytes);
+                request.writeBytes(new byte[] {'\r', '\n'});
+            }
         }
         socket.getOutputStream().write(request.toByteArray());
     }
 
-    private @Nullable Object read() throws IOException {
+    /// Reads the next reply, as [#ask(String...)] returns it.
+    public @Nullable Object read() throws IOException {
         var line = line();
         var rest = line.substring(1);
         return switch (line.charAt(0)) {

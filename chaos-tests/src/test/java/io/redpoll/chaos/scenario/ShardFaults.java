@@ -43,12 +43,12 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                 new Fault("replica killed", master -> {
                     var replica = anyReplica(master);
                     cluster.kill(replica);
-                    workloads.awaitAnswers("without " + replica);
+                    workloads.awaitAnswersOf(cluster.nodes());
                     cluster.restart(replica);
                 }),
                 new Fault("master stopped", master -> {
                     cluster.terminate(master, PATIENCE);
-                    workloads.awaitAnswers("after the stop of " + master);
+                    awaitReplacement(master);
                     cluster.restart(master);
                 }),
                 new Fault("master restarted at once", master -> {
@@ -93,7 +93,7 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                 }),
                 new Fault("master killed, a replica behind", master -> {
                     network.partition(List.of(master), List.of(anyReplica(master)));
-                    workloads.awaitAnswers("with one replica");
+                    workloads.awaitAnswersOf(cluster.nodes());
                     cluster.kill(master);
                     healAfterFailover.run(master);
                     cluster.restart(master);
@@ -142,26 +142,18 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
     }
 
     private void awaitReplacement(ClusterServer master) {
-        Await.until("another node leads in place of " + master, PATIENCE, () -> {
-            for (var replica : replicas(master)) {
-                if (KilledMastersTest.isMaster(replica)) {
-                    return true;
-                }
-            }
-            return false;
-        });
-        workloads.awaitAnswers("without " + master);
+        workloads.awaitAnswersOf(replicas(master));
     }
 
     /// Waits until the shard can survive the next fault: both replicas have all data on their disks.
     void awaitRecovery() {
-        cluster.awaitHealth(PATIENCE);
         Await.met(PATIENCE, () -> {
             try (var wire = new Wire(cluster.masterOf(0))) {
                 var replies = Arrays.asList(wire.ask("SET", "recovered", "yes"), wire.ask("WAITAOF", "1", "2", "1000"));
                 return replies.equals(List.of("OK", List.of(1L, 2L))) ? null : "SET and WAITAOF reply " + replies;
             }
         });
+        cluster.awaitHealth(PATIENCE);
     }
 
     private List<ClusterServer> replicas(ClusterServer master) {

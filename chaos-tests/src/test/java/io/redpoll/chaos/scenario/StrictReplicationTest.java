@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +28,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StrictReplicationTest {
     /// Number of faults in each run. For a long run: `-Dstrict.rounds=160`.
     private static final int ROUNDS = Integer.getInteger("strict.rounds", 5);
+
+    /// Selects kinds of faults by a regular expression on their names: `-Dstrict.faults='disk|isolated'`.
+    private static final Pattern KINDS = Pattern.compile(System.getProperty("strict.faults", ""));
 
     /// Chooses the faults and their order. To repeat a run: `-Dstrict.seed=…`.
     private final long seed = Long.getLong("strict.seed", System.nanoTime());
@@ -52,7 +56,8 @@ class StrictReplicationTest {
     void nothingThatAClientWasToldIsEverUndone(String reads) throws Exception {
         System.out.println("strict-reads " + reads + ", seed " + seed);
         var hosts = Machines.areAvailable() ? new Machines() : Hosts.LOOPBACK;
-        String[] options = {"--replication-mode", "strict", "--strict-reads", reads};
+        // With a small limit, faults also hit rewrites of the append-only file.
+        String[] options = {"--replication-mode", "strict", "--strict-reads", reads, "--auto-aof-rewrite-min-size", "1mb"};
         try (var cluster = new LocalProcesses("strict-" + reads, hosts, 1, 2, options)) {
             try {
                 cluster.start();
@@ -78,6 +83,7 @@ class StrictReplicationTest {
             kinds.addAll(faults.ofNetwork(machines));
             kinds.addAll(faults.ofDisks(machines));
         }
+        kinds.removeIf(fault -> !KINDS.matcher(fault.name()).find());
         faults.awaitRecovery();
         for (int round = 0; round < ROUNDS; round++) {
             if (round % kinds.size() == 0) {
@@ -91,7 +97,7 @@ class StrictReplicationTest {
         var workloads = faults.workloads();
         long before = workloads.answered();
         var master = faults.cluster().masterOf(0);
-        System.out.println(LocalTime.now(ZoneId.systemDefault()) + " " + fault.name() + ", the master is " + master);
+        System.out.printf("%tT %s; the master is %s%n", LocalTime.now(ZoneId.systemDefault()), fault.name(), master);
         fault.injection().run(master);
         faults.awaitRecovery();
         workloads.awaitAnswersOfEach("after: " + fault.name());

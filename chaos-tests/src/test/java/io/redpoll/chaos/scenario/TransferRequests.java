@@ -24,10 +24,10 @@ record TransferRequests(TransferHistory history, Random random) {
         return List.of(this::transferByTransaction, this::transferByScript, this::read);
     }
 
-    private boolean transferByTransaction(Wire wire) throws IOException {
+    private int transferByTransaction(Wire wire) throws IOException {
         int amount = random.nextInt(AMOUNT_MAX);
         if (!"OK".equals(wire.ask("MULTI"))) {
-            return false;
+            return 0;
         }
         // If one of these commands is refused, EXEC must be refused, too.
         wire.ask("DECRBY", account(), "" + (amount + 1));
@@ -38,7 +38,7 @@ record TransferRequests(TransferHistory history, Random random) {
         return CounterRequests.end(transfer, reply instanceof List<?> replies ? replies.getLast() : reply);
     }
 
-    private boolean transferByScript(Wire wire) throws IOException {
+    private int transferByScript(Wire wire) throws IOException {
         var transfer = history.transfer();
         var amount = "" + random.nextInt(AMOUNT_MAX);
         return CounterRequests.end(transfer, wire.ask("EVAL", SCRIPT, "3", account(), account(), FEES, amount));
@@ -48,12 +48,12 @@ record TransferRequests(TransferHistory history, Random random) {
         return ACCOUNTS.get(random.nextInt(ACCOUNTS.size()));
     }
 
-    boolean read(Wire wire) throws IOException {
+    int read(Wire wire) throws IOException {
         var read = history.read();
         if (!(wire.ask(READ_ALL) instanceof List<?> balances)) {
-            return false;
+            return 0;
         }
         history.answered(read, balances.stream().map(CounterRequests::number).toList());
-        return true;
+        return 1;
     }
 }

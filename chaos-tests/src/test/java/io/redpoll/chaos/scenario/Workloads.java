@@ -23,7 +23,7 @@ final class Workloads implements AutoCloseable {
 
     private final AppendHistory appends = new AppendHistory();
     private final RegisterHistory registers = new RegisterHistory();
-    private final CounterRequests counter = new CounterRequests(new CounterHistory());
+    private final CounterRequests counter;
     private final TransferRequests transfers;
     private final AppendingWriters appendingWriters;
     private final RegisterClients registerClients;
@@ -31,6 +31,7 @@ final class Workloads implements AutoCloseable {
     private final PinnedClients transferClients;
 
     Workloads(List<ClusterServer> nodes, Random random) {
+        counter = new CounterRequests(new CounterHistory(), new Random(random.nextLong()));
         transfers = new TransferRequests(new TransferHistory(), new Random(random.nextLong()));
         appendingWriters = new AppendingWriters(nodes.getFirst(), CLIENTS, appends);
         registerClients = new RegisterClients(nodes.getFirst(), CLIENTS, registers, random);
@@ -43,10 +44,11 @@ final class Workloads implements AutoCloseable {
         return appends.answered() + registerClients.answered() + counterClients.answered() + transferClients.answered();
     }
 
-    /// Waits until the shard has answered some hundred more operations.
-    void awaitAnswers(String when) {
-        long wanted = answered() + ANSWERS_A_STEP;
-        Await.until(ANSWERS_A_STEP + " more answers " + when, PATIENCE, () -> answered() >= wanted);
+    /// Waits until some of these nodes have answered some hundred more operations. Only a master does that.
+    void awaitAnswersOf(List<ClusterServer> nodes) {
+        long wanted = counterClients.answeredBy(nodes) + ANSWERS_A_STEP;
+        Await.until(
+                ANSWERS_A_STEP + " more answers of " + nodes, PATIENCE, () -> counterClients.answeredBy(nodes) >= wanted);
     }
 
     /// Waits until each workload has made progress.
@@ -72,7 +74,7 @@ final class Workloads implements AutoCloseable {
         transferClients.stop();
         Await.until("the master answers the last reads", PATIENCE, () -> {
             try (var wire = new Wire(cluster.masterOf(0))) {
-                return counter.read(wire) && transfers.read(wire);
+                return counter.read(wire) > 0 && transfers.read(wire) > 0;
             }
         });
         return Stream.of(
