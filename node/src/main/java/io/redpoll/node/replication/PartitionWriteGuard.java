@@ -12,7 +12,7 @@ import java.util.logging.Logger;
 /// Stops the writes of a master that is cut off from the sentinels and from its replicas.
 ///
 /// After a network partition, a replica on the other side may have become the master. Then every write that this master
-/// accepts is lost, so it stops accepting writes after `cluster-node-timeout`. It continues as long as it reaches
+/// accepts is lost, so it stops accepting writes within `cluster-node-timeout`. It continues as long as it reaches
 /// either a replica or a sentinel of the majority: the replica gets the writes, and no other majority of sentinels can
 /// replace this master.
 ///
@@ -33,6 +33,10 @@ public final class PartitionWriteGuard {
     /// How long to wait after contact is restored. If another node leads by now, the master is told so within this
     /// time.
     private static final long RETURN_NS = TimeUnit.SECONDS.toNanos(1);
+
+    /// The longest time between two checks. Writes stop this much before the timeout, because the next check may be too
+    /// late.
+    private static final long CHECK_PERIOD_MS_MAX = 1_000;
 
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -106,9 +110,10 @@ public final class PartitionWriteGuard {
     /// For how long this master has been cut off; 0 if it is not, or if nobody can replace it.
     private long silenceNs(long nowNs, long sentinelSilenceNs) {
         long timeoutNs = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMs.getAsInt(), TIMEOUT_MS_MIN));
+        long limitNs = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMs.getAsInt() - CHECK_PERIOD_MS_MAX, TIMEOUT_MS_MIN));
         long replicaSilenceNs = hadReplica ? nowNs - replicaHeardAtNs : NEVER;
         long silenceNs = Math.min(Math.min(sentinelSilenceNs, replicaSilenceNs), nowNs - leadingSinceNs);
-        boolean isCutOff = timeoutMs.getAsInt() > 0 && silenceNs > timeoutNs;
+        boolean isCutOff = timeoutMs.getAsInt() > 0 && silenceNs > limitNs;
         return isCutOff && isReplaceable(sentinelSilenceNs, replicaSilenceNs, timeoutNs) ? silenceNs : 0;
     }
 

@@ -67,10 +67,10 @@ class PartitionWriteGuardTest {
             master.pass(60);
             sentinelAsks = false;
             replicaAnswers = false;
-            master.pass(TIMEOUT_SECONDS);
+            master.pass(TIMEOUT_SECONDS - 1);
             assertTrue(master.acceptsWrites());
             master.pass(1);
-            assertFalse(master.acceptsWrites());
+            assertFalse(master.acceptsWrites(), "within the timeout");
             master.pass(600);
             assertFalse(master.acceptsWrites());
             sentinelAsks = true;
@@ -139,7 +139,7 @@ class PartitionWriteGuardTest {
         var master = new Master(true, "b");
         master.pass(600);
         isLeading = true;
-        master.pass(TIMEOUT_SECONDS);
+        master.pass(TIMEOUT_SECONDS - 1);
         assertTrue(master.acceptsWrites());
         master.pass(2);
         assertFalse(master.acceptsWrites());
