@@ -167,7 +167,7 @@ class Server:
         raise SystemExit("%s's INFO has no %s" % (self.name, field))
 
 
-def await_that(what, holds, seconds=60):
+def await_that(what, holds, seconds=START_SECONDS_MAX):
     deadline = time.monotonic() + seconds
     while not holds():
         if time.monotonic() > deadline:
