@@ -63,7 +63,8 @@ public final class Machines implements Hosts {
     @Override
     public List<String> command(ClusterServer server, List<String> command) {
         var words = new ArrayList<>(network.enter(server));
-        words.addAll(List.of("env", "REDPOLL_JVM_OPTIONS=" + Programs.JVM_OPTIONS + " -Djdk.net.hosts.file=" + hostsFile));
+        words.addAll(
+                List.of("env", "REDPOLL_JVM_OPTIONS=" + Programs.JVM_OPTIONS + " -Djdk.net.hosts.file=" + hostsFile));
         words.addAll(command);
         words.addAll(
                 server.kind() == Kind.NODE

@@ -7,8 +7,8 @@ import java.util.List;
 /// Increments and reads of one counter by several clients at a time. The counter starts at 0.
 ///
 /// Each reply is checked when it arrives. It must include every increment that any client had seen before the request
-/// was sent, and it cannot include more increments than were sent. No two increments get the same reply. Safe for
-/// several threads.
+/// was sent, and it cannot include more increments than were sent. No two increments get the same reply. An increment
+/// without a reply can hide a duplicate; [AppendChecker] has no such gap. Safe for several threads.
 public final class CounterHistory {
     private final List<String> violations = new ArrayList<>();
     private final BitSet incrementedTo = new BitSet();

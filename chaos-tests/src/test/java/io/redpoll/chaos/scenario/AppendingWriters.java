@@ -64,6 +64,11 @@ final class AppendingWriters implements AutoCloseable {
                 .build();
     }
 
+    /// A client that never retries a command. Waits until the seed has told it the slots of the cluster.
+    static RedisClusterClient connect(HostAndPort seed) {
+        return Await.result("the slots from " + seed, () -> client(seed, 1));
+    }
+
     private List<String> lists(String writer) {
         return IntStream.range(0, LISTS_PER_WRITER)
                 .mapToObj(i -> "appended:" + run + ":" + writer + ":" + i)
@@ -72,7 +77,7 @@ final class AppendingWriters implements AutoCloseable {
 
     private void write(String writer) {
         var lists = lists(writer);
-        try (var client = client(seed, 1)) {
+        try (var client = connect(seed)) {
             for (int number = 0; !threads.isStopping(); number++) {
                 var list = lists.get(number % lists.size());
                 var element = writer + "-" + number;

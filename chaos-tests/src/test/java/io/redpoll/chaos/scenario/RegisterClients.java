@@ -30,7 +30,7 @@ final class RegisterClients implements AutoCloseable {
     }
 
     private void work(Random random) {
-        try (var client = AppendingWriters.client(seed, 1)) {
+        try (var client = AppendingWriters.connect(seed)) {
             boolean isAnswered = true;
             while (!threads.isStopping()) {
                 long number = begun.getAndIncrement();

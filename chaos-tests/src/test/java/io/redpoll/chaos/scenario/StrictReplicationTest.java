@@ -47,7 +47,8 @@ class StrictReplicationTest {
         }
 
         void print(String name) {
-            System.out.printf("%-32s %4d faults %4d failovers %9d acknowledged%n", name, faults, failovers, acknowledged);
+            System.out.printf(
+                    "%-32s %4d faults %4d failovers %9d acknowledged%n", name, faults, failovers, acknowledged);
         }
     }
 
@@ -57,7 +58,9 @@ class StrictReplicationTest {
         System.out.println("strict-reads " + reads + ", seed " + seed);
         var hosts = Machines.areAvailable() ? new Machines() : Hosts.LOOPBACK;
         // With a small limit, faults also hit rewrites of the append-only file.
-        String[] options = {"--replication-mode", "strict", "--strict-reads", reads, "--auto-aof-rewrite-min-size", "1mb"};
+        String[] options = {
+            "--replication-mode", "strict", "--strict-reads", reads, "--auto-aof-rewrite-min-size", "1mb"
+        };
         try (var cluster = new LocalProcesses("strict-" + reads, hosts, 1, 2, options)) {
             try {
                 cluster.start();
@@ -85,6 +88,7 @@ class StrictReplicationTest {
         }
         kinds.removeIf(fault -> !KINDS.matcher(fault.name()).find());
         faults.awaitRecovery();
+        faults.workloads().awaitAnswersOfEach("before the first fault");
         for (int round = 0; round < ROUNDS; round++) {
             if (round % kinds.size() == 0) {
                 Collections.shuffle(kinds, random);

@@ -48,7 +48,9 @@ final class Workloads implements AutoCloseable {
     void awaitAnswersOf(List<ClusterServer> nodes) {
         long wanted = counterClients.answeredBy(nodes) + ANSWERS_A_STEP;
         Await.until(
-                ANSWERS_A_STEP + " more answers of " + nodes, PATIENCE, () -> counterClients.answeredBy(nodes) >= wanted);
+                ANSWERS_A_STEP + " more answers of " + nodes,
+                PATIENCE,
+                () -> counterClients.answeredBy(nodes) >= wanted);
     }
 
     /// Waits until each workload has made progress.

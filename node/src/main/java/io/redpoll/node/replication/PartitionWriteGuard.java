@@ -110,7 +110,8 @@ public final class PartitionWriteGuard {
     /// For how long this master has been cut off; 0 if it is not, or if nobody can replace it.
     private long silenceNs(long nowNs, long sentinelSilenceNs) {
         long timeoutNs = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMs.getAsInt(), TIMEOUT_MS_MIN));
-        long limitNs = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMs.getAsInt() - CHECK_PERIOD_MS_MAX, TIMEOUT_MS_MIN));
+        long limitNs =
+                TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMs.getAsInt() - CHECK_PERIOD_MS_MAX, TIMEOUT_MS_MIN));
         long replicaSilenceNs = hadReplica ? nowNs - replicaHeardAtNs : NEVER;
         long silenceNs = Math.min(Math.min(sentinelSilenceNs, replicaSilenceNs), nowNs - leadingSinceNs);
         boolean isCutOff = timeoutMs.getAsInt() > 0 && silenceNs > limitNs;
