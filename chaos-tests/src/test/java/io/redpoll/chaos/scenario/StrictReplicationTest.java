@@ -26,11 +26,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Faults of the network and of disks need [Machines]. Without these, only processes fail.
 @Tag("slow")
 class StrictReplicationTest {
-    /// Number of faults in each run. For a long run: `-Dstrict.rounds=160`.
-    private static final int ROUNDS = Integer.getInteger("strict.rounds", 5);
+    /// Number of faults in each run. For a long run with all kinds of faults: `-Dstrict.rounds=160 -Dstrict.faults=.`
+    private static final int ROUNDS = Integer.getInteger("strict.rounds", 7);
 
-    /// Selects kinds of faults by a regular expression on their names: `-Dstrict.faults='disk|isolated'`.
-    private static final Pattern KINDS = Pattern.compile(System.getProperty("strict.faults", ""));
+    /// Selects kinds of faults by a regular expression on their names. The default leaves out those that take long.
+    private static final Pattern KINDS = Pattern.compile(
+            System.getProperty("strict.faults", "^\\w+ killed$|paused|stopped|at once|isolated$|send"));
 
     /// Chooses the faults and their order. To repeat a run: `-Dstrict.seed=…`.
     private final long seed = Long.getLong("strict.seed", System.nanoTime());
