@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import io.redpoll.chaos.cluster.ClusterServer.Kind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,6 +75,9 @@ public final class LocalProcesses implements ClusterUnderTest {
                 sentinel create-cluster %d %d
                 """.formatted(
                         sentinel.port(), servers.bind(), home, secretFile, addresses(all, " "), masters, replicas));
+        try (var file = FileChannel.open(configuration)) {
+            file.force(true); // so that it survives a power failure of its disk
+        }
         return List.of(Programs.sentinel(), configuration.toString());
     }
 

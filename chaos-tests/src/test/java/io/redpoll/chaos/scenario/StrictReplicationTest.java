@@ -30,8 +30,8 @@ class StrictReplicationTest {
     private static final int ROUNDS = Integer.getInteger("strict.rounds", 7);
 
     /// Selects kinds of faults by a regular expression on their names. The default leaves out those that take long.
-    private static final Pattern KINDS = Pattern.compile(
-            System.getProperty("strict.faults", "^\\w+ killed$|paused|stopped|at once|isolated$|send"));
+    private static final Pattern KINDS =
+            Pattern.compile(System.getProperty("strict.faults", "^\\w+ killed$|paused|stopped|at once|isolated$|send"));
 
     /// Chooses the faults and their order. To repeat a run: `-Dstrict.seed=…`.
     private final long seed = Long.getLong("strict.seed", System.nanoTime());
