@@ -67,13 +67,7 @@ public final class AofLoader {
                     "%s was not written to its end: byte %d begins a record or batch that is not complete. Set aof-load-truncated yes to cut off the last %d bytes, or repair a copy with redis-check-aof --fix."
                             .formatted(torn.path(), torn.keep(), torn.bytes()));
         }
-        disk.truncate(torn.path(), torn.keep());
-        if (!torn.cutLine().isEmpty()) {
-            try (var file = disk.append(torn.path())) {
-                file.writeAll(torn.cutLine());
-                file.sync();
-            }
-        }
+        disk.truncate(torn.path(), torn.keep(), torn.cutLine());
         return "%s was not written to its end: cut off %d bytes from byte %d on"
                 .formatted(torn.path(), torn.bytes(), torn.keep());
     }

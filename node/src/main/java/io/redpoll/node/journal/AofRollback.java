@@ -84,12 +84,6 @@ public final class AofRollback {
             var ignored = shorter.withoutHistory(disk, config.path(), config.appendFile());
         }
         var path = config.path().resolve(place.file().name());
-        disk.truncate(path, place.keep());
-        if (!place.cutLine().isEmpty()) {
-            try (var out = disk.append(path)) {
-                out.writeAll(place.cutLine());
-                out.sync();
-            }
-        }
+        disk.truncate(path, place.keep(), place.cutLine());
     }
 }

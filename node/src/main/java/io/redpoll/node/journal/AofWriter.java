@@ -634,7 +634,12 @@ public final class AofWriter implements AutoCloseable {
         forcing.join();
         var increment = current;
         if (increment != null && synced < position) {
-            increment.sync();
+            // With other settings, the new records were acknowledged, so the file keeps them after an error.
+            if (anchored && config.fsync() == Fsync.ALWAYS) {
+                increment.syncOrTruncate(disk, directory.resolve(increment.entry().name()));
+            } else {
+                increment.sync();
+            }
             synced = position;
         }
         syncedAtNs = System.nanoTime();

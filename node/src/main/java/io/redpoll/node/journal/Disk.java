@@ -57,6 +57,38 @@ public interface Disk {
     /// Cuts the file to `bytes`, durably.
     void truncate(Path path, long bytes) throws IOException;
 
+    /// Cuts the file to `bytes` and appends a line, durably.
+    ///
+    /// @param line empty for none
+    default void truncate(Path path, long bytes, String line) throws IOException {
+        truncate(path, bytes);
+        if (!line.isEmpty()) {
+            try (var file = append(path)) {
+                file.writeAll(line);
+                syncOrTruncate(file, path, bytes);
+            }
+        }
+    }
+
+    /// Flushes a file. If that fails, tries to remove the bytes that were not flushed before.
+    ///
+    /// After a failed fsync, Linux keeps these bytes in the page cache, but never writes them, and the next fsync
+    /// succeeds. A restarted process would read them and report them as durable.
+    ///
+    /// @param syncedBytes the length of the file at its last successful fsync
+    default void syncOrTruncate(DiskFile file, Path path, long syncedBytes) throws IOException {
+        try {
+            file.sync();
+        } catch (IOException e) {
+            try {
+                truncate(path, syncedBytes);
+            } catch (IOException again) {
+                e.addSuppressed(again);
+            }
+            throw e;
+        }
+    }
+
     /// Appends a part of a file to another file.
     ///
     /// @param bytes the maximum number of bytes to copy

@@ -10,12 +10,14 @@ final class IncrementalAofFile {
     private final Manifest.Entry entry;
     private final Disk.DiskFile file;
     private final AtomicLong bytes = new AtomicLong();
+    private volatile long syncedBytes;
     private int crc;
 
     private IncrementalAofFile(Manifest.Entry entry, Disk.DiskFile file, long bytes, int crc) {
         this.entry = entry;
         this.file = file;
         this.bytes.set(bytes);
+        this.syncedBytes = bytes;
         this.crc = crc;
     }
 
@@ -62,7 +64,17 @@ final class IncrementalAofFile {
     }
 
     void sync() throws IOException {
+        long written = bytes.get();
         file.sync();
+        syncedBytes = written;
+    }
+
+    /// Like [#sync()], but removes the new bytes if it fails: see [Disk#syncOrTruncate]. Only for the writer's thread.
+    ///
+    /// @param path the file's current name
+    void syncOrTruncate(Disk disk, Path path) throws IOException {
+        disk.syncOrTruncate(file, path, syncedBytes);
+        syncedBytes = bytes.get();
     }
 
     void close() throws IOException {

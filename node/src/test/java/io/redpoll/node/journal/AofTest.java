@@ -581,6 +581,23 @@ class AofTest {
         node.journal.close();
     }
 
+    /// The page cache would still have the record, although the disk never gets it.
+    @Test
+    void aRestartDoesNotLoadRecordsWhoseForceHasFailed() throws IOException {
+        var node = new AofNode(disk, AofNode.CONFIG, true);
+        node.set(0, "a", "1");
+        long durable = node.journal.end();
+        Await.until("the fsync", () -> node.journal.file().durable() == durable);
+        disk.failSync();
+        node.set(0, "b", "2");
+        assertThrows(IOException.class, node.writer::close);
+        node.journal.close();
+        try (var restarted = AofNode.on(disk.copy())) {
+            assertEquals(durable, restarted.loaded.end());
+            assertEquals(List.of(), restarted.loaded.warnings());
+        }
+    }
+
     @Test
     void aFullDiskIsTold() throws IOException {
         var node = new AofNode(
