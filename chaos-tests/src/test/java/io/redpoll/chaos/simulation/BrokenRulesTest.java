@@ -1,42 +1,71 @@
 package io.redpoll.chaos.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.redpoll.node.consensus.EpochTables;
+import io.redpoll.node.journal.EpochTable;
+import io.redpoll.node.journal.Frame;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.AgreeReply;
+import io.redpoll.proto.rpc.Hello;
+import io.redpoll.proto.rpc.Position;
 import io.redpoll.proto.rpc.PromiseReply;
+import io.redpoll.proto.rpc.Welcome;
+import io.redpoll.proto.time.MonotonicClock;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 
-/// The simulation notices if a rule of strict replication is broken. Each test breaks one, and some seed has to fail.
+/// The simulation notices if a rule of strict replication is broken. Each test breaks one, and some seed has to lose
+/// data or give a wrong reply. `-Dsimulation.first=N` searches from that seed, instead of from one that is known to
+/// fail.
 class BrokenRulesTest {
     private static final int SEEDS = Integer.getInteger("simulation.seeds", 2_000);
 
     /// Kept in a field, because a logger without references loses its level.
     private static final Logger LOG = Logger.getLogger("io.redpoll");
 
+    private String name = "";
+
     @BeforeAll
     static void logNothing() {
         LOG.setLevel(Level.OFF);
     }
 
-    /// @param first the first seed to try; choose a seed that is known to fail, so that the test is quick
-    private static void assertFound(long first, Interference interference) {
+    @BeforeEach
+    void rememberName(TestInfo test) {
+        name = test.getDisplayName();
+    }
+
+    /// @param known the first seed to try; choose a seed that is known to fail, so that the test is quick
+    private void assertFound(long known, Interference interference) {
+        long first = Long.getLong("simulation.first", known);
+        long beganNs = System.nanoTime();
         for (long seed = first; seed < first + SEEDS; seed++) {
-            if (!Simulation.run(seed, interference).violations().isEmpty()) {
+            if (Simulation.run(seed, interference).isUnsafe()) {
+                System.out.printf("%s: seed %d, after %d ms%n", name, seed, (System.nanoTime() - beganNs) / 1_000_000);
+                assertEquals(List.of(), Simulation.run(seed, new Interference()).violations(), "with all rules");
                 return;
             }
         }
         fail("none of " + SEEDS + " seeds fails");
     }
 
+    /// The position after the record that begins an epoch.
+    private static long endOfNoOp(EpochTable.Start start) {
+        return start.offset() + Frame.sizeOf(Long.BYTES + start.coordinator().length());
+    }
+
     @Test
     void writesAreAcknowledgedBeforeTheyAreForced() {
-        assertFound(0, new Interference() {
+        assertFound(7, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
                 return file.toString().endsWith(".incr.aof");
@@ -46,7 +75,7 @@ class BrokenRulesTest {
 
     @Test
     void promisesAreNotForced() {
-        assertFound(0, new Interference() {
+        assertFound(315, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
                 return file.endsWith("node.state");
@@ -56,9 +85,9 @@ class BrokenRulesTest {
 
     @Test
     void theLongestJournalWinsWhateverItsEpoch() {
-        assertFound(1137, new Interference() {
+        assertFound(43, new Interference() {
             @Override
-            PromiseReply promise(PromiseReply sent) {
+            PromiseReply promise(PromiseReply sent, EpochTable history) {
                 return sent.toBuilder()
                         .setPosition(sent.getPosition().toBuilder().setEpoch(1))
                         .build();
@@ -68,9 +97,9 @@ class BrokenRulesTest {
 
     @Test
     void nodesWithoutAllDataVoteAndLead() {
-        assertFound(0, new Interference() {
+        assertFound(89, new Interference() {
             @Override
-            PromiseReply promise(PromiseReply sent) {
+            PromiseReply promise(PromiseReply sent, EpochTable history) {
                 return sent.toBuilder().setCaughtUp(true).build();
             }
         });
@@ -78,7 +107,7 @@ class BrokenRulesTest {
 
     @Test
     void electionsHearTooFewNodes() {
-        assertFound(93, new Interference() {
+        assertFound(353, new Interference() {
             @Override
             AgreeReply agree(AgreeReply sent) {
                 return sent.toBuilder()
@@ -90,7 +119,7 @@ class BrokenRulesTest {
 
     @Test
     void readsAreAnsweredWithoutAskingTheReplicas() {
-        assertFound(215, new Interference() {
+        assertFound(176, new Interference() {
             @Override
             Ack ack(Ack sent) {
                 return sent.toBuilder()
@@ -102,13 +131,91 @@ class BrokenRulesTest {
 
     @Test
     void repliesDoNotWaitForReplicas() {
-        assertFound(140, new Interference() {
+        assertFound(8, new Interference() {
             @Override
             Ack ack(Ack sent) {
                 return sent.toBuilder()
                         .setReceived(Long.MAX_VALUE)
                         .setDurable(Long.MAX_VALUE)
                         .build();
+            }
+        });
+    }
+
+    /// The record that begins an epoch is the no-op. Elections see the journals as they would be without such records.
+    @Test
+    void newMastersWriteNoNoOp() {
+        assertFound(43, new Interference() {
+            @Override
+            PromiseReply promise(PromiseReply sent, EpochTable history) {
+                long end = sent.getPosition().getOffset();
+                for (var start : history.starts().reversed()) {
+                    if (endOfNoOp(start) == end) {
+                        end = start.offset();
+                    }
+                }
+                return sent.toBuilder()
+                        .setPosition(Position.newBuilder()
+                                .setEpoch(history.before(end).epoch())
+                                .setOffset(end))
+                        .build();
+            }
+        });
+    }
+
+    /// The master checks its lease at the beginning of an iteration of the event loop, and not after each read.
+    @Test
+    void theLeaseIsCheckedBeforeTheRead() {
+        assertFound(64, new Interference() {
+            @Override
+            MonotonicClock gateClock(Machine machine) {
+                return machine::iterationBeganAtNs;
+            }
+        });
+    }
+
+    /// A replica of a new master removes all writes of earlier epochs, and not only those that the master lacks.
+    @Test
+    void replicasTruncateTooFar() {
+        assertFound(191, new Interference() {
+            @Override
+            Welcome welcome(Welcome sent, Hello hello) {
+                var history = hello.getHistoryList();
+                if (sent.getFull() || history.getLast().getEpoch() == sent.getEpoch()) {
+                    return sent;
+                }
+                var first = EpochTables.fromWire(history).starts().getFirst();
+                return sent.toBuilder().setCommonOffset(endOfNoOp(first)).build();
+            }
+        });
+    }
+
+    @Test
+    void replicasIgnoreTheEpochThatTheyPromised() {
+        assertFound(623, new Interference() {
+            @Override
+            boolean keepsStreamAfterPromise() {
+                return true;
+            }
+        });
+    }
+
+    @Test
+    void aFailedFsyncIsRetried() {
+        assertFound(676, new Interference() {
+            @Override
+            boolean retriesFsync() {
+                return true;
+            }
+        });
+    }
+
+    @Test
+    void aDamagedJournalIsCutAtTheDamage() {
+        assertFound(70, new Interference() {
+            @Override
+            void beforeStart(SimulatedDisk disk) {
+                disk.cutAtDamage();
             }
         });
     }

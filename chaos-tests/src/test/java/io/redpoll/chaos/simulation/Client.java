@@ -3,9 +3,10 @@ package io.redpoll.chaos.simulation;
 import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.chaos.history.Outcome;
 import io.redpoll.chaos.history.RegisterHistory;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// A client that sends one command at a time. It appends to a list that only it uses, and reads and writes registers
 /// that all clients share.
@@ -37,6 +38,7 @@ final class Client {
     private final RegisterHistory registers;
     private final int number;
     private final int place;
+    private final Set<String> elementsRead = new HashSet<>();
     private String list;
     private int target;
     private int count;
@@ -69,6 +71,11 @@ final class Client {
         return count;
     }
 
+    /// The elements of lists that this client has seen in replies.
+    Set<String> elementsRead() {
+        return elementsRead;
+    }
+
     private void next() {
         if (isStopped) {
             return;
@@ -77,13 +84,12 @@ final class Client {
         var unique = number + "-" + count + (world.happens(LARGE) ? "-".repeat(1_000) : "");
         var register = "register-" + world.nowNs() / REGISTER_NS;
         if (world.happens(READS[number])) {
-            var operation = registers.read(register);
-            send(new ClientCommand("GET", register, ""), operation::answered, isRefused -> operation.withdrawn());
+            read(register);
         } else if (world.happens(0.5)) {
             append(unique);
         } else {
             var operation = registers.write(register, unique);
-            send(new ClientCommand("SET", register, unique), value -> operation.acknowledged(), isRefused -> {
+            send(new ClientCommand("SET", register, unique), reply -> operation.acknowledged(), isRefused -> {
                 if (isRefused) {
                     operation.withdrawn();
                 }
@@ -91,11 +97,22 @@ final class Client {
         }
     }
 
+    private void read(String register) {
+        var operation = registers.read(register);
+        send(
+                new ClientCommand("GET", register, ""),
+                reply -> {
+                    operation.answered(reply.value());
+                    elementsRead.addAll(reply.lastElements());
+                },
+                isRefused -> operation.withdrawn());
+    }
+
     private void append(String element) {
         var own = list;
         send(
                 new ClientCommand("RPUSH", own, element),
-                value -> appends.add(own, element, Outcome.REPLICATED),
+                reply -> appends.add(own, element, Outcome.REPLICATED),
                 isRefused -> {
                     appends.add(own, element, isRefused ? Outcome.REFUSED : Outcome.UNKNOWN);
                     if (!isRefused) {
@@ -105,9 +122,8 @@ final class Client {
                 });
     }
 
-    /// @param answered receives the value
     /// @param failed receives true if the command was refused, and false if it may or may not have run
-    private void send(ClientCommand command, Consumer<@Nullable String> answered, Consumer<Boolean> failed) {
+    private void send(ClientCommand command, Consumer<ClientReply> answered, Consumer<Boolean> failed) {
         var request = new Request(failed);
         var machine = cluster.machines().get(target);
         network.send(place, machine.place, 0, () -> {
@@ -116,11 +132,12 @@ final class Client {
                 network.send(machine.place, place, 0, () -> request.fail(true));
                 return;
             }
-            machine.arrive(
+            machine.arriveFromClient(
+                    place,
                     process,
                     () -> process.run(
                             command,
-                            value -> machine.send(place, () -> request.end(() -> answered.accept(value))),
+                            reply -> machine.send(place, () -> request.end(() -> answered.accept(reply))),
                             isRefused -> machine.send(place, () -> request.fail(isRefused))));
         });
         world.after(world.milliseconds(ANSWER_MS_MAX / 4, ANSWER_MS_MAX), () -> request.fail(false));

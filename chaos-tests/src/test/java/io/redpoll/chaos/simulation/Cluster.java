@@ -32,6 +32,7 @@ final class Cluster {
     private final List<Machine> machines;
     private final Leaderships leaderships = new Leaderships();
     private ControlState state = ControlState.empty();
+    private Consumer<Machine> onEpoch = leader -> {};
 
     Cluster(World world, Network network, int nodes, StrictConfig strict, Interference interference) {
         this.world = world;
@@ -85,8 +86,14 @@ final class Cluster {
     }
 
     /// Called when a node has begun an epoch.
-    void leads(String nodeId, long epoch) {
+    void leads(Machine machine, String nodeId, long epoch) {
         leaderships.add(shard().name(), epoch, nodeId);
+        onEpoch.accept(machine);
+    }
+
+    /// Sets the listener that is told the leader's machine when an epoch begins.
+    void onEpoch(Consumer<Machine> listener) {
+        onEpoch = listener;
     }
 
     Leaderships leaderships() {

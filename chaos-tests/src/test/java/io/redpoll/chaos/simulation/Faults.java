@@ -10,22 +10,69 @@ final class Faults {
     private static final double LONG_OUTAGE = 0.2;
     private static final double HEALED = 0.25;
 
+    /// The share of runs in which each new leader is cut off at the beginning of its epoch.
+    private static final double SHORT_EPOCHS = 0.2;
+
+    /// The probability that a power failure of all machines damages a file.
+    private static final double DAMAGED = 0.3;
+
     private final World world;
     private final Network network;
     private final Cluster cluster;
     private final List<SimulatedSentinel> sentinels;
+
+    /// The longest time between two faults. In some runs faults overlap, and in others the shard mostly works.
+    private final long intervalMsMax;
+
     private boolean isStopped;
-    private boolean hasLostDirectory;
+    private boolean hasLostData;
+    private int powerFailures;
+    private int powerFailuresInWrites;
 
     Faults(World world, Network network, Cluster cluster, List<SimulatedSentinel> sentinels) {
         this.world = world;
         this.network = network;
         this.cluster = cluster;
         this.sentinels = sentinels;
+        this.intervalMsMax = world.random().nextLong(200, 1_000);
     }
 
     void begin() {
-        world.after(world.milliseconds(10, 400), this::next);
+        if (world.happens(SHORT_EPOCHS)) {
+            world.after(world.milliseconds(200, 500), this::shortenEpochs);
+            world.after(world.milliseconds(500, 4_000), this::next);
+        } else {
+            world.after(world.milliseconds(10, 400), this::next);
+        }
+    }
+
+    /// How often all machines have lost power at the same moment.
+    int powerFailures() {
+        return powerFailures;
+    }
+
+    /// How many of those failures hit a node with records that were not on its disk yet.
+    int powerFailuresInWrites() {
+        return powerFailuresInWrites;
+    }
+
+    /// Cuts off one leader after the other, each in the first 50 ms of its epoch. Their journals diverge, because
+    /// clients still reach them.
+    private void shortenEpochs() {
+        cutOffAlone(anyMachine());
+        cluster.onEpoch(leader -> {
+            if (world.happens(HEALED)) {
+                network.heal();
+            }
+            world.after(world.happens(0.5) ? 0 : world.milliseconds(0, 50), () -> cutOffAlone(leader));
+        });
+    }
+
+    private void cutOffAlone(Machine machine) {
+        if (!isStopped) {
+            network.heal();
+            IntStream.range(0, Client.PLACE).forEach(other -> cut(machine.place, other));
+        }
     }
 
     private void next() {
@@ -36,21 +83,14 @@ final class Faults {
             network.heal();
         }
         var machine = anyMachine();
-        switch (world.random().nextInt(14)) {
+        switch (world.random().nextInt(18)) {
             case 0, 1 -> {
                 machine.kill();
                 restart(machine);
             }
-            case 2 -> {
-                machine.losePower();
-                restart(machine);
-            }
-            case 3 -> machine.disk().failAfter(world.random().nextInt(1, 40));
-            case 4 ->
-                cluster.machines().forEach(each -> {
-                    each.losePower();
-                    restart(each);
-                });
+            case 2 -> losePower(machine);
+            case 3 -> machine.failAfter(world.random().nextInt(1, 40), () -> losePower(machine));
+            case 4 -> losePowerEverywhere();
             case 5, 6 -> machine.pause(world.milliseconds(1, 900));
             case 7 -> IntStream.range(0, Network.PLACES).forEach(other -> cut(machine.place, other));
             case 8 -> sentinels.forEach(sentinel -> cut(machine.place, sentinel.place()));
@@ -58,9 +98,13 @@ final class Faults {
             case 10 -> network.cut(machine.place, world.random().nextInt(Client.PLACE));
             case 11 -> network.loss(world.random().nextDouble() / 2);
             case 12 -> changeSentinel();
-            default -> loseDirectory(machine);
+            case 13 -> machine.failAfter(world.random().nextInt(1, 10), this::losePowerEverywhere);
+            case 14 -> failFsync(machine);
+            case 15 -> cluster.machines().forEach(this::failFsync);
+            case 16 -> loseData(machine, () -> machine.disk().damage(world.random()));
+            default -> loseData(machine, machine::loseDirectory);
         }
-        world.after(world.milliseconds(5, 400), this::next);
+        world.after(world.milliseconds(5, intervalMsMax), this::next);
     }
 
     private Machine anyMachine() {
@@ -80,6 +124,30 @@ final class Faults {
         world.after(
                 world.happens(LONG_OUTAGE) ? world.milliseconds(500, 3_500) : world.milliseconds(1, 300),
                 machine::start);
+    }
+
+    private void losePower(Machine machine) {
+        machine.losePower();
+        restart(machine);
+    }
+
+    private void losePowerEverywhere() {
+        powerFailures++;
+        powerFailuresInWrites += cluster.machines().stream().anyMatch(Faults::isWriting) ? 1 : 0;
+        var hit = anyMachine();
+        if (world.happens(DAMAGED)) {
+            loseData(hit, () -> hit.disk().damage(world.random()));
+        }
+        cluster.machines().forEach(this::losePower);
+    }
+
+    private static boolean isWriting(Machine machine) {
+        var node = machine.process();
+        return node != null && node.journal().file().durable() < node.journal().end();
+    }
+
+    private void failFsync(Machine machine) {
+        machine.disk().failFsync(world.random().nextInt(1, 5));
     }
 
     private void cut(int one, int other) {
@@ -108,14 +176,15 @@ final class Faults {
         world.after(world.milliseconds(1, 800), () -> sentinels.forEach(each -> each.active(each == next)));
     }
 
-    /// At most one node loses its data directory, and only if all others have a copy on disk: strict replication with
-    /// one replica tolerates no more.
-    private void loseDirectory(Machine machine) {
+    /// At most one node loses data that it had on disk, and only if all others have a copy on disk: strict
+    /// replication with one replica tolerates no more.
+    private void loseData(Machine machine, Runnable loss) {
         boolean isCopied =
                 cluster.machines().stream().filter(other -> other != machine).allMatch(Faults::hasCopy);
-        if (isCopied && !hasLostDirectory) {
-            hasLostDirectory = true;
-            machine.loseDirectory();
+        if (isCopied && !hasLostData) {
+            hasLostData = true;
+            machine.kill();
+            loss.run();
             restart(machine);
         }
     }

@@ -85,7 +85,8 @@ final class FollowerLink {
             linked();
         } else if (welcome.getCommonOffset() < node.journal().end()) {
             wantsEverything = !node.cutTo(welcome.getCommonOffset());
-            connect();
+            connection = null;
+            reconnectLater();
         } else {
             linked();
         }
@@ -178,7 +179,7 @@ final class FollowerLink {
                     down,
                     () -> arrive(() -> {
                         if (!isReconnecting()) {
-                            machine.after(node, machine.world.milliseconds(5, 30), FollowerLink.this::reconnect);
+                            reconnectLater();
                         }
                     }));
         }
@@ -196,6 +197,10 @@ final class FollowerLink {
                 }
             });
         }
+    }
+
+    private void reconnectLater() {
+        machine.after(node, machine.world.milliseconds(5, 30), this::reconnect);
     }
 
     private void reconnect() {

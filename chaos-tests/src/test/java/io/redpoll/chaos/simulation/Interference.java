@@ -1,19 +1,39 @@
 package io.redpoll.chaos.simulation;
 
+import io.redpoll.node.journal.EpochTable;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.Welcome;
+import io.redpoll.proto.time.MonotonicClock;
 import java.nio.file.Path;
 
 /// Breaks rules of replication, so that tests can check whether the simulation notices: it changes messages in
-/// transit, and simulates disks that lose data after an fsync. This class changes nothing; subclasses each break one
-/// rule.
+/// transit, and what the production code sees of its disk, its clock and its connections. This class changes nothing;
+/// subclasses each break one rule.
 class Interference {
     /// Whether an fsync of this file reports success but does nothing.
     boolean isDeceptive(Path file) {
+        return false;
+    }
+
+    /// Whether an fsync is repeated after an I/O error, instead of reporting the error.
+    boolean retriesFsync() {
+        return false;
+    }
+
+    /// Called before a node starts from this disk.
+    void beforeStart(SimulatedDisk disk) {}
+
+    /// The clock by which a master checks its lease.
+    MonotonicClock gateClock(Machine machine) {
+        return machine;
+    }
+
+    /// Whether a replica continues to accept records of its master after it has promised a newer epoch.
+    boolean keepsStreamAfterPromise() {
         return false;
     }
 
@@ -41,7 +61,9 @@ class Interference {
 
     /// A node's reply to the request for a promise, as the sentinel counts it in the election. The winner's
     /// `LeadRequest` is made from the unchanged reply.
-    PromiseReply promise(PromiseReply sent) {
+    ///
+    /// @param history the epoch table of that node
+    PromiseReply promise(PromiseReply sent, EpochTable history) {
         return sent;
     }
 

@@ -1,22 +1,26 @@
 package io.redpoll.chaos.simulation;
 
+import io.redpoll.node.journal.JournalException;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /// A machine with a clock and a disk. It runs the process of one node, or no process.
 ///
-/// The process does one thing at a time. While it waits or is paused, arriving tasks are queued.
+/// The process does one thing at a time. While it waits or is paused, arriving tasks are queued. After a pause,
+/// the requests of a client can overtake other tasks, because each has its own thread in production.
 final class Machine implements MonotonicClock {
     /// A step of the process.
     interface Task {
         void run() throws IOException;
     }
 
-    private record Step(SimulatedNode process, Task task) {}
+    /// @param source the client's index in the [Network]; the machine's own for all other steps
+    private record Step(int source, SimulatedNode process, Task task) {}
 
     final int place;
     final World world;
@@ -32,6 +36,8 @@ final class Machine implements MonotonicClock {
     private long busyUntilNs;
     private long waitedNs;
     private boolean isWaiting;
+    private @Nullable Long pausedAtNs;
+    private Runnable onPowerFailure = () -> {};
 
     /// The last cluster map that the node has written to its disk.
     private ClusterMap map = ClusterMap.getDefaultInstance();
@@ -44,7 +50,7 @@ final class Machine implements MonotonicClock {
         this.interference = interference;
         this.rate = 1 + interference.driftMax() * (2 * world.random().nextDouble() - 1);
         this.offsetNs = world.random().nextLong(1L << 40);
-        this.disk = new SimulatedDisk(interference::isDeceptive);
+        this.disk = new SimulatedDisk(interference);
     }
 
     /// The time of this machine's clock. It can only be compared with other times of the same machine.
@@ -56,6 +62,12 @@ final class Machine implements MonotonicClock {
     @Override
     public void parkNs(Object blocker, long ns) {
         waitedNs += (long) (ns / rate) + 1;
+    }
+
+    /// When the current iteration of the event loop began, by this machine's clock. An iteration that a pause has
+    /// interrupted also handles the requests that arrived during the pause.
+    long iterationBeganAtNs() {
+        return pausedAtNs == null ? nowNs() : pausedAtNs;
     }
 
     SimulatedDisk disk() {
@@ -94,15 +106,33 @@ final class Machine implements MonotonicClock {
         }
         waitedNs = 0;
         busyUntilNs = world.nowNs();
+        interference.beforeStart(disk);
         try {
             process = new SimulatedNode(this);
             process.start();
         } catch (IOException e) {
-            if (!disk.hasFailed()) {
-                throw new AssertionError("the node does not start", e);
+            if (e instanceof JournalException && disk.isDamaged()) {
+                loseDirectory(); // as the error message advises the operator
+                startLater();
+            } else {
+                failed(e);
             }
         }
         checkPower();
+    }
+
+    private void startLater() {
+        world.after(world.milliseconds(1, 600), this::start);
+    }
+
+    /// Ends the process after an I/O error, as in production.
+    private void failed(IOException error) {
+        if (disk.takeError()) {
+            kill();
+            startLater();
+        } else if (!disk.hasFailed()) {
+            throw new AssertionError("the disk works, and there is an error", error);
+        }
     }
 
     /// Kills the process. What it has written to files stays, even without an fsync.
@@ -110,6 +140,7 @@ final class Machine implements MonotonicClock {
         var running = process;
         process = null;
         steps.clear();
+        pausedAtNs = null;
         if (running != null) {
             running.free();
         }
@@ -120,22 +151,31 @@ final class Machine implements MonotonicClock {
         disk = disk.afterPowerFailure(world.random());
     }
 
+    /// Makes the power fail in the middle of the work on the disk.
+    ///
+    /// @param operations how many further operations begin
+    /// @param then runs at that moment, and has to call [#losePower()]
+    void failAfter(int operations, Runnable then) {
+        disk.failAfter(operations);
+        onPowerFailure = then;
+    }
+
     private void checkPower() {
         if (disk.hasFailed()) {
-            losePower();
-            world.after(world.milliseconds(1, 600), this::start);
+            onPowerFailure.run();
         }
     }
 
     /// Deletes the data directory, so that the node starts as a new one.
     void loseDirectory() {
         kill();
-        disk = new SimulatedDisk(interference::isDeceptive);
+        disk = new SimulatedDisk(interference);
         map = ClusterMap.getDefaultInstance();
     }
 
     /// Suspends the process.
     void pause(long ns) {
+        pausedAtNs = iterationBeganAtNs();
         busyUntilNs = Math.max(busyUntilNs, world.nowNs() + ns);
     }
 
@@ -153,8 +193,16 @@ final class Machine implements MonotonicClock {
     }
 
     void arrive(SimulatedNode running, Task task) {
-        if (process == running) {
-            steps.add(new Step(running, task));
+        arrive(new Step(place, running, task));
+    }
+
+    void arriveFromClient(int client, SimulatedNode running, Task task) {
+        arrive(new Step(client, running, task));
+    }
+
+    private void arrive(Step step) {
+        if (process == step.process()) {
+            steps.add(step);
             work();
         }
     }
@@ -168,12 +216,24 @@ final class Machine implements MonotonicClock {
                 isWaiting = true;
                 world.after(busyUntilNs - world.nowNs(), () -> {
                     isWaiting = false;
+                    shuffleSources();
                     work();
                 });
                 return;
             }
             run(steps.remove());
         }
+        pausedAtNs = null;
+    }
+
+    /// Chooses the order in which the waiting threads run. The steps of each source keep their order.
+    private void shuffleSources() {
+        var ranks = world.random().ints(Network.PLACES).toArray();
+        var shuffled = steps.stream()
+                .sorted(Comparator.comparingInt(step -> ranks[step.source()]))
+                .toList();
+        steps.clear();
+        steps.addAll(shuffled);
     }
 
     private void run(Step step) {
@@ -184,9 +244,7 @@ final class Machine implements MonotonicClock {
         try {
             step.task().run();
         } catch (IOException e) {
-            if (!disk.hasFailed()) {
-                throw new AssertionError("the disk works, and there is an error", e);
-            }
+            failed(e);
         }
         busyUntilNs = Math.max(busyUntilNs, world.nowNs() + waitedNs);
         waitedNs = 0;

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /// The data of a simulated node: registers and lists, changed by SET and RPUSH commands in RESP format.
 final class SimulatedDataset {
@@ -45,9 +44,10 @@ final class SimulatedDataset {
         return text.toString();
     }
 
-    @Nullable
-    String get(String key) {
-        return registers.get(key);
+    ClientReply read(String register) {
+        return new ClientReply(
+                registers.get(register),
+                lists.values().stream().map(List::getLast).toList());
     }
 
     Map<String, List<String>> lists() {

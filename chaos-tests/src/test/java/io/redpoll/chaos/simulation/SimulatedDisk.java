@@ -10,19 +10,29 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /// A simulated disk. A power failure keeps everything that was synced, and a random part of the rest.
+///
+/// An fsync of the journal can fail with an I/O error. As on Linux, the bytes can still be read afterwards, and the
+/// next fsync succeeds without writing them. After a power failure they are zeros.
 final class SimulatedDisk implements Disk {
+    private static final int BLOCK_BYTES = 512;
+
     private static final class File {
+        /// The bytes that are only in the page cache, because their fsync has failed.
+        private final BitSet unwritten = new BitSet();
+
         private byte[] bytes = new byte[512];
         private int length;
         private int forced;
@@ -35,24 +45,34 @@ final class SimulatedDisk implements Disk {
             from.get(bytes, length, count);
             length += count;
         }
+
+        void truncate(int kept) {
+            length = kept;
+            forced = kept;
+            unwritten.clear(kept, Integer.MAX_VALUE);
+        }
     }
 
     /// A change of a directory: a file was created, renamed or removed.
     private record Change(Path path, Consumer<Map<Path, File>> operation) {}
+
+    /// The first damaged byte of a file.
+    private record Damage(Path path, int at) {}
 
     private final Set<Path> directories = new HashSet<>();
     private final Map<Path, File> names = new TreeMap<>();
     private final Map<Path, File> forcedNames = new HashMap<>();
     private final List<Change> unforced = new ArrayList<>();
 
-    /// Files for which an fsync reports success but does nothing.
-    private final Predicate<Path> isDeceptive;
+    private final Interference interference;
 
     private int operationsLeft = Integer.MAX_VALUE;
+    private int fsyncsLeft = Integer.MAX_VALUE;
+    private boolean hasReportedError;
+    private @Nullable Damage damage;
 
-    /// @param isDeceptive for which files an fsync reports success but does nothing
-    SimulatedDisk(Predicate<Path> isDeceptive) {
-        this.isDeceptive = isDeceptive;
+    SimulatedDisk(Interference interference) {
+        this.interference = interference;
     }
 
     /// Makes the power fail after this many further operations.
@@ -64,6 +84,59 @@ final class SimulatedDisk implements Disk {
         return operationsLeft <= 0;
     }
 
+    /// Makes one fsync of the journal fail with an I/O error.
+    ///
+    /// @param number 1 for the next fsync
+    void failFsync(int number) {
+        fsyncsLeft = number;
+    }
+
+    /// Whether an fsync has reported an I/O error since the last call.
+    boolean takeError() {
+        boolean had = hasReportedError;
+        hasReportedError = false;
+        return had;
+    }
+
+    private static boolean isIncrement(Path path) {
+        return path.toString().endsWith(".incr.aof");
+    }
+
+    /// Damages a file of the journal before its end: flips a bit, or overwrites a block with zeros or random bytes.
+    void damage(RandomGenerator random) {
+        var increments = names.keySet().stream()
+                .filter(path -> isIncrement(path) && Objects.requireNonNull(names.get(path)).length > 1)
+                .toList();
+        if (increments.isEmpty()) {
+            return;
+        }
+        var path = increments.get(random.nextInt(increments.size()));
+        var file = Objects.requireNonNull(names.get(path));
+        int at = random.nextInt(file.length - 1);
+        var block = new byte[Math.min(BLOCK_BYTES, file.length - 1 - at)];
+        switch (random.nextInt(3)) {
+            case 0 -> block = new byte[] {(byte) (file.bytes[at] ^ (1 << random.nextInt(Byte.SIZE)))};
+            case 1 -> random.nextBytes(block);
+            default -> {}
+        }
+        System.arraycopy(block, 0, file.bytes, at, block.length);
+        damage = new Damage(path, at);
+    }
+
+    /// Whether a file has other bytes than those that were written to it.
+    boolean isDamaged() {
+        return damage != null;
+    }
+
+    /// Removes the first damaged byte, and the rest of its file.
+    void cutAtDamage() {
+        var found = damage;
+        if (found != null) {
+            Objects.requireNonNull(names.get(found.path())).truncate(found.at());
+            damage = null;
+        }
+    }
+
     private void operate() throws IOException {
         if (--operationsLeft <= 0) {
             operationsLeft = 0;
@@ -73,7 +146,8 @@ final class SimulatedDisk implements Disk {
 
     /// The content of the disk after a power failure.
     SimulatedDisk afterPowerFailure(RandomGenerator random) {
-        var after = new SimulatedDisk(isDeceptive);
+        var after = new SimulatedDisk(interference);
+        after.damage = damage;
         after.directories.addAll(directories);
         var left = new TreeMap<>(forcedNames);
         int done = random.nextInt(unforced.size() + 1);
@@ -83,6 +157,10 @@ final class SimulatedDisk implements Disk {
             int kept = file.forced + random.nextInt(file.length - file.forced + 1);
             copy.write(ByteBuffer.wrap(file.bytes, 0, kept));
             copy.forced = kept;
+            if (!file.unwritten.isEmpty()) {
+                file.unwritten.stream().forEach(at -> copy.bytes[at] = 0);
+                after.damage = new Damage(path, file.unwritten.nextSetBit(0));
+            }
             after.names.put(path, copy);
             after.forcedNames.put(path, copy);
         });
@@ -133,7 +211,7 @@ final class SimulatedDisk implements Disk {
             var file = new File();
             change(path, map -> map.put(path, file));
         }
-        return new Opened(file(path), isDeceptive.test(path));
+        return new Opened(file(path), path);
     }
 
     @Override
@@ -165,9 +243,7 @@ final class SimulatedDisk implements Disk {
     @Override
     public void truncate(Path path, long bytes) throws IOException {
         operate();
-        var file = file(path);
-        file.length = (int) bytes;
-        file.forced = (int) bytes;
+        file(path).truncate((int) bytes);
     }
 
     @Override
@@ -175,7 +251,7 @@ final class SimulatedDisk implements Disk {
         operate();
         unforced.removeIf(change -> {
             boolean isForced = directory.equals(change.path().getParent())
-                    && !(isDeceptive.test(change.path()) && forcedNames.containsKey(change.path()));
+                    && !(interference.isDeceptive(change.path()) && forcedNames.containsKey(change.path()));
             if (isForced) {
                 change.operation().accept(forcedNames);
             }
@@ -185,12 +261,12 @@ final class SimulatedDisk implements Disk {
 
     private final class Opened implements DiskFile {
         private final File file;
-        private final boolean isDeceptive;
+        private final Path path;
         private boolean isOpen = true;
 
-        Opened(File file, boolean isDeceptive) {
+        Opened(File file, Path path) {
             this.file = file;
-            this.isDeceptive = isDeceptive;
+            this.path = path;
         }
 
         @Override
@@ -204,7 +280,15 @@ final class SimulatedDisk implements Disk {
         @Override
         public void sync() throws IOException {
             operate();
-            if (!isDeceptive) {
+            if (isIncrement(path) && --fsyncsLeft == 0) {
+                file.unwritten.set(file.forced, file.length);
+                file.forced = file.length;
+                if (!interference.retriesFsync()) {
+                    hasReportedError = true;
+                    throw new IOException("Input/output error");
+                }
+                sync();
+            } else if (!interference.isDeceptive(path)) {
                 file.forced = file.length;
             }
         }

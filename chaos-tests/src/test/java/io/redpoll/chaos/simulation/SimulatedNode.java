@@ -70,6 +70,9 @@ final class SimulatedNode implements ShardRole.Node {
 
     private static final long BUFFER = Arena.global().allocate(BUFFER_BYTES, 8).address();
 
+    /// The probability that the thread of a command is delayed before it replies, while other threads continue.
+    private static final double DELAYED = 0.002;
+
     /// The data as it was when a rewrite of the append-only file began.
     private record Base(Rewrite rewrite, String commands) {}
 
@@ -112,7 +115,8 @@ final class SimulatedNode implements ShardRole.Node {
         }
         state = new ServingState(true, identity.nodeId());
         agreement = new StrictAgreement(quorum, journal, () -> true);
-        gate = new StrictGate(journal, quorum, new JournalGate(journal, () -> false), agreement, state, machine);
+        var gateClock = machine.interference().gateClock(machine);
+        gate = new StrictGate(journal, quorum, new JournalGate(journal, () -> false), agreement, state, gateClock);
         lease = new Lease(machine);
         check = new LeaderCheck(identity, journal, () -> data.size());
         role = new ShardRole(this, identity, self, journal, state, agreement, lease, random);
@@ -126,6 +130,9 @@ final class SimulatedNode implements ShardRole.Node {
         return new AofLoader(CONFIG, machine.disk()).load(new CommandSink() {
             @Override
             public void command(int db, Slice[] arguments, int count) {
+                if (count != 3) {
+                    throw new IllegalArgumentException("wrong number of arguments");
+                }
                 into.run(text(arguments[0]), text(arguments[1]), text(arguments[2]));
             }
         });
@@ -267,7 +274,7 @@ final class SimulatedNode implements ShardRole.Node {
 
     @Override
     public void epochBegan() {
-        machine.cluster().leads(identity.nodeId(), journal.epochs().epoch());
+        machine.cluster().leads(machine, identity.nodeId(), journal.epochs().epoch());
         appended();
     }
 
@@ -304,7 +311,12 @@ final class SimulatedNode implements ShardRole.Node {
     // Requests of sentinels.
 
     PromiseReply promise(PromiseRequest request) throws IOException {
-        return role.promise(request);
+        var following = link;
+        var reply = role.promise(request);
+        if (machine.interference().keepsStreamAfterPromise()) {
+            link = following;
+        }
+        return reply;
     }
 
     LeadReply lead(LeadRequest request) throws IOException {
@@ -353,27 +365,38 @@ final class SimulatedNode implements ShardRole.Node {
 
     /// Runs a command if this node leads.
     ///
-    /// @param answer receives the result of a read, or null for an acknowledged write
     /// @param noAnswer receives true if the command was refused, and false if it may or may not have run
-    void run(ClientCommand command, Consumer<@Nullable String> answer, Consumer<Boolean> noAnswer) {
+    void run(ClientCommand command, Consumer<ClientReply> answer, Consumer<Boolean> noAnswer) {
         if (!role.isLeading() || state.is(ServingState.FOLLOWER)) {
             noAnswer.accept(true);
             return;
         }
         long leadership = state.leadership();
-        @Nullable String found = null;
-        if (command.isRead()) {
-            found = data.get(command.key());
+        var reply = execute(command);
+        Runnable hold = () -> hold(leadership, () -> answer.accept(reply), () -> noAnswer.accept(false));
+        if (machine.world.happens(DELAYED)) {
+            machine.after(this, machine.world.milliseconds(1, 600), hold::run);
         } else {
-            append(command.text());
-            data.run(command.name(), command.key(), command.value());
+            hold.run();
         }
-        var result = found;
+    }
+
+    private ClientReply execute(ClientCommand command) {
+        if (command.isRead()) {
+            return data.read(command.key());
+        }
+        append(command.text());
+        data.run(command.name(), command.key(), command.value());
+        return ClientReply.OK;
+    }
+
+    /// Sends a reply as soon as the gate allows it.
+    private void hold(long leadership, Runnable send, Runnable onLoss) {
         var condition = gate.conditionOfData(leadership);
         if (condition == null) {
-            answer.accept(result);
+            send.run();
         } else {
-            condition.whenMet(() -> answer.accept(result), () -> noAnswer.accept(false));
+            condition.whenMet(send, onLoss);
         }
     }
 

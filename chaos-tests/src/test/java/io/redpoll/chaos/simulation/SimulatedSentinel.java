@@ -1,5 +1,6 @@
 package io.redpoll.chaos.simulation;
 
+import io.redpoll.node.journal.EpochTable;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.rpc.Appoint;
@@ -170,6 +171,7 @@ final class SimulatedSentinel {
         private final Ballot ballot;
         private final int attempts;
         private final Map<String, PromiseReply> replies = new HashMap<>();
+        private final Map<String, EpochTable> histories = new HashMap<>();
         private boolean isOver;
 
         Election(Ballot ballot, int attempts) {
@@ -179,9 +181,15 @@ final class SimulatedSentinel {
 
         void begin() {
             for (var node : ballot.shard().nodes()) {
-                call(node, process -> process.promise(ballot.promiseRequest()), reply -> replied(node, reply));
+                call(node, this::promise, reply -> replied(node, reply));
             }
             world.after(ANSWER_NS_MAX, this::conclude);
+        }
+
+        private PromiseReply promise(SimulatedNode process) throws IOException {
+            var reply = process.promise(ballot.promiseRequest());
+            histories.put(reply.getNodeId(), process.journal().epochs());
+            return reply;
         }
 
         private void replied(NodeEntry node, PromiseReply reply) {
@@ -206,7 +214,7 @@ final class SimulatedSentinel {
                 new Election(new Ballot(ballot.shard(), next, ballot.coordinator()), attempts - 1).begin();
                 return;
             }
-            var counted = replies.values().stream().map(interference::promise).toList();
+            var counted = replies.values().stream().map(reply -> interference.promise(reply, Objects.requireNonNull(histories.get(reply.getNodeId())))).toList();
             var winner = next > 0
                     ? null
                     : ballot.count(counted, Ballot.Candidacy.OPEN).winner();

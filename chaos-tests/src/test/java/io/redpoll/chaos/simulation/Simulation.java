@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// Simulates some seconds of a shard in strict mode, with clients and faults, and checks the result.
@@ -23,6 +24,8 @@ final class Simulation {
     private static final long CALM_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long RECOVERY_NS_MAX = TimeUnit.SECONDS.toNanos(30);
+
+    private static final String NO_RECOVERY = "the shard does not recover: ";
 
     private final World world;
     private final Network network;
@@ -37,7 +40,15 @@ final class Simulation {
     /// @param violations one sentence for each broken guarantee; empty if there is none
     /// @param acknowledged number of acknowledged appends
     /// @param epochs number of epochs
-    record Verdict(List<String> violations, long acknowledged, int epochs) {}
+    /// @param powerFailures how often all machines lost power at the same moment
+    /// @param powerFailuresInWrites how many of those failures hit records that were not on disk yet
+    record Verdict(
+            List<String> violations, long acknowledged, int epochs, int powerFailures, int powerFailuresInWrites) {
+        /// Whether data was lost or a reply was wrong, as opposed to a shard that only stays unavailable.
+        boolean isUnsafe() {
+            return violations.stream().anyMatch(violation -> !violation.startsWith(NO_RECOVERY));
+        }
+    }
 
     private Simulation(long seed, Interference interference) {
         world = new World(seed);
@@ -81,10 +92,10 @@ final class Simulation {
         if (hasRecovered()) {
             check(violations);
         } else {
-            violations.add("the shard does not recover: " + describe());
+            violations.add(NO_RECOVERY + describe());
         }
         cluster.leaderships().split().forEach((reign, who) -> violations.add(reign + " has two leaders: " + who));
-        return new Verdict(violations, appends.answered(), cluster.leaderships().count());
+        return new Verdict(violations, appends.answered(), cluster.leaderships().count(), faults.powerFailures(), faults.powerFailuresInWrites());
     }
 
     /// Whether a master leads, and all replicas have the same journal.
@@ -118,6 +129,11 @@ final class Simulation {
         violations.addAll(
                 AppendChecker.check(appends, first.lists(), append -> false).violations());
         violations.addAll(registers.violations());
+        var kept = first.lists().values().stream().flatMap(List::stream).collect(Collectors.toSet());
+        clients.stream()
+                .flatMap(client -> client.elementsRead().stream())
+                .filter(element -> !kept.contains(element))
+                .forEach(element -> violations.add(element + " was read, and is gone"));
     }
 
     private String describe() {

@@ -32,6 +32,8 @@ class SimulationTest {
         var failures = new ArrayList<String>();
         long acknowledged = 0;
         long epochs = 0;
+        long powerFailures = 0;
+        long powerFailuresInWrites = 0;
         for (long seed : seeds.toArray()) {
             var verdict = Simulation.run(seed, new Interference());
             if (!verdict.violations().isEmpty()) {
@@ -39,7 +41,12 @@ class SimulationTest {
             }
             acknowledged += verdict.acknowledged();
             epochs += verdict.epochs();
+            powerFailures += verdict.powerFailures();
+            powerFailuresInWrites += verdict.powerFailuresInWrites();
         }
+        System.out.printf(
+                "%d acknowledged appends, %d epochs, %d power failures of all nodes, %d of them during a write%n",
+                acknowledged, epochs, powerFailures, powerFailuresInWrites);
         assertEquals(List.of(), failures);
         assertTrue(acknowledged > epochs && epochs > 0, acknowledged + " appends in " + epochs + " epochs");
     }
