@@ -231,7 +231,7 @@ public final class Checkup {
                 withoutMaster(shard);
             } else if (master != null && master.getCutOff()) {
                 problem(
-                        "%s: its master %s accepts no writes, because it hears neither sentinels nor replicas"
+                        "%s: its master %s accepts no writes, because it hears neither sentinels nor all replicas"
                                 .formatted(shard.getName(), view.address(shard.getMaster())),
                         "Start the sentinels again, or repair the network between them and this node.");
             }

@@ -23,6 +23,7 @@ class PartitionWriteGuardTest {
     private boolean isLeading = true;
     private boolean sentinelAsks = true;
     private boolean replicaAnswers = true;
+    private boolean secondReplicaAnswers;
     private long sentinelSilenceNs = Long.MAX_VALUE;
 
     private final class Master {
@@ -50,7 +51,10 @@ class PartitionWriteGuardTest {
                     sentinelSilenceNs += SECOND_NS;
                 }
                 if (replicaAnswers) {
-                    isolation.heardReplica(nowNs);
+                    isolation.heardReplica("b", nowNs);
+                }
+                if (secondReplicaAnswers) {
+                    isolation.heardReplica("c", nowNs);
                 }
                 isolation.reassess(isLeading, sentinelSilenceNs);
             }
@@ -93,6 +97,40 @@ class PartitionWriteGuardTest {
         replicaAnswers = false;
         master.pass(600);
         assertTrue(master.acceptsWrites(), "the majority of the sentinels has no other master");
+    }
+
+    @Test
+    void masterThatIsCutOffTogetherWithOneOfTwoReplicasAcceptsNoWrites() {
+        for (var master : List.of(new Master(true, "b", "c"), new Master(false))) {
+            sentinelAsks = true;
+            secondReplicaAnswers = true;
+            master.pass(60);
+            sentinelAsks = false;
+            secondReplicaAnswers = false;
+            master.pass(TIMEOUT_SECONDS);
+            assertTrue(master.acceptsWrites());
+            master.pass(1);
+            assertFalse(master.acceptsWrites(), "the other replica may be the master");
+            master.pass(600);
+            assertFalse(master.acceptsWrites());
+            secondReplicaAnswers = true;
+            master.pass(2);
+            assertTrue(master.acceptsWrites(), "both replicas still follow");
+        }
+    }
+
+    @Test
+    void replicaThatWasRemovedEarlierIsNotMissed() {
+        for (var master : List.of(new Master(true, "b"), new Master(false))) {
+            sentinelAsks = true;
+            secondReplicaAnswers = true;
+            master.pass(60);
+            secondReplicaAnswers = false;
+            master.pass(60);
+            sentinelAsks = false;
+            master.pass(600);
+            assertTrue(master.acceptsWrites());
+        }
     }
 
     @Test
