@@ -214,7 +214,9 @@ final class SimulatedSentinel {
                 new Election(new Ballot(ballot.shard(), next, ballot.coordinator()), attempts - 1).begin();
                 return;
             }
-            var counted = replies.values().stream().map(reply -> interference.promise(reply, Objects.requireNonNull(histories.get(reply.getNodeId())))).toList();
+            var counted = replies.values().stream()
+                    .map(reply -> interference.promise(reply, Objects.requireNonNull(histories.get(reply.getNodeId()))))
+                    .toList();
             var winner = next > 0
                     ? null
                     : ballot.count(counted, Ballot.Candidacy.OPEN).winner();

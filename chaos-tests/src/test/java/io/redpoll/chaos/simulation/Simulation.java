@@ -95,7 +95,12 @@ final class Simulation {
             violations.add(NO_RECOVERY + describe());
         }
         cluster.leaderships().split().forEach((reign, who) -> violations.add(reign + " has two leaders: " + who));
-        return new Verdict(violations, appends.answered(), cluster.leaderships().count(), faults.powerFailures(), faults.powerFailuresInWrites());
+        return new Verdict(
+                violations,
+                appends.answered(),
+                cluster.leaderships().count(),
+                faults.powerFailures(),
+                faults.powerFailuresInWrites());
     }
 
     /// Whether a master leads, and all replicas have the same journal.

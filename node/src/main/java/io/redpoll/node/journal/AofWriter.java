@@ -636,7 +636,8 @@ public final class AofWriter implements AutoCloseable {
         if (increment != null && synced < position) {
             // With other settings, the new records were acknowledged, so the file keeps them after an error.
             if (anchored && config.fsync() == Fsync.ALWAYS) {
-                increment.syncOrTruncate(disk, directory.resolve(increment.entry().name()));
+                increment.syncOrTruncate(
+                        disk, directory.resolve(increment.entry().name()));
             } else {
                 increment.sync();
             }

@@ -127,8 +127,10 @@ public final class PartitionWriteGuard {
             return 0;
         }
         return shard.getReplicasList().stream()
-                .map(replicasHeardAtNs::get)
-                .mapToLong(heardAtNs -> heardAtNs == null ? NEVER : nowNs - heardAtNs)
+                .mapToLong(nodeId -> {
+                    var heardAtNs = replicasHeardAtNs.get(nodeId);
+                    return heardAtNs == null ? NEVER : nowNs - heardAtNs;
+                })
                 .max()
                 .orElse(0);
     }
