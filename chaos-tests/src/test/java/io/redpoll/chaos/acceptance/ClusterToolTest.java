@@ -82,8 +82,9 @@ class ClusterToolTest {
         create();
         try (var counters = new CountingClients(first);
                 var libraries = new DefaultClients(first)) {
-            libraries.start();
             grow();
+            libraries.start(); // redis-py cannot follow ASK to a node that had no slots when it connected
+            reshard();
             shrink();
             libraries.stop();
             counters.stop();
@@ -115,6 +116,10 @@ class ClusterToolTest {
         // With this weight, the new master should get 1/501 of the slots.
         rebalance("--cluster-use-empty-masters", "--cluster-weight", id + "=0.006");
         assertEquals(32, Topology.of(first).slotsOf(newMaster).cardinality(), 3);
+    }
+
+    private void reshard() throws IOException {
+        var id = id(newMaster);
         int before = Topology.of(first).slotsOf(newMaster).cardinality();
         step("reshard", first.address(), "--cluster-from", id(second), "--cluster-to", id, "--cluster-slots", "20");
         assertEquals(before + 20, Topology.of(first).slotsOf(newMaster).cardinality());

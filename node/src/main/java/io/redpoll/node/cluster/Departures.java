@@ -8,17 +8,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
-/// Remembers the slots that recently moved away from this node's shard, and the nodes that recently left the cluster.
+/// Remembers the slots that recently left this node's shard key by key, and the nodes that recently left the cluster.
 ///
 /// The new owner of a slot may get the cluster map a moment later than this node. Until then it would redirect clients
 /// back here. So at first this node redirects with ASK instead of MOVED, because the new owner serves a client after
-/// ASK with either map.
+/// ASK with either map. A slot that moved at once is redirected with MOVED, because some clients fail if ASK names a
+/// node that they do not know: see [ServingState#awaitsTransfer()].
 ///
 /// Tools send CLUSTER FORGET to every node, but here the first one already removes the node from the shared map. The
 /// other nodes remember the removed node so that they can reply with OK.
 final class Departures {
     /// Longer than the sentinels need to send a map to every node.
-    private static final long SLOT_NS = TimeUnit.SECONDS.toNanos(2);
+    static final long MAP_DELAY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// As in Redis, which bans a node for this long after CLUSTER FORGET.
     private static final long NODE_NS = TimeUnit.SECONDS.toNanos(60);
@@ -30,7 +31,7 @@ final class Departures {
 
     void note(SlotMap before, SlotMap now) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (before.isOwnShard(slot) && now.isMovedAway(slot)) {
+            if (before.isOwnShard(slot) && before.isMoving(slot) && now.isMovedAway(slot)) {
                 times().set(slot, System.nanoTime() | 1);
             }
         }
@@ -52,7 +53,7 @@ final class Departures {
 
     boolean isRecent(int slot) {
         var times = slotLeftAtNs;
-        return times != null && times.get(slot) != 0 && System.nanoTime() - times.get(slot) < SLOT_NS;
+        return times != null && times.get(slot) != 0 && System.nanoTime() - times.get(slot) < MAP_DELAY_NS_MAX;
     }
 
     boolean isRecent(String node) {

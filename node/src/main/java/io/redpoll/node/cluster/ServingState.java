@@ -75,6 +75,7 @@ public final class ServingState {
     private volatile Endpoint preferredEndpoint = Endpoint.IP;
     private final Departures departures = new Departures();
     private volatile String master = "";
+    private volatile long confirmedAtNs = System.nanoTime() - Departures.MAP_DELAY_NS_MAX;
 
     /// For each slot, the last move in which this node found the slot empty.
     private final Map<Integer, SlotMove> emptiedMoves = new ConcurrentHashMap<>();
@@ -148,6 +149,17 @@ public final class ServingState {
     /// Whether another shard has taken the slot over from this one so recently that its nodes may not know it yet.
     public boolean hasJustLeft(int slot) {
         return departures.isRecent(slot);
+    }
+
+    /// Notes that this node has confirmed the keys of an atomic migration, so that it may own their slots soon.
+    public void noteConfirmedTransfer() {
+        confirmedAtNs = System.nanoTime();
+    }
+
+    /// Whether commands on the slots of an atomic migration should wait for the next cluster map instead of being
+    /// redirected. The source may get that map first, and send its clients here.
+    public boolean awaitsTransfer() {
+        return System.nanoTime() - confirmedAtNs < Departures.MAP_DELAY_NS_MAX;
     }
 
     /// Notes that a moving slot has no keys left, so that its owner may change at any moment. The slot's lock is held.

@@ -61,7 +61,8 @@ final class Route {
         if (mayStay) {
             return null;
         }
-        return awaitsMap(command, session, slots) ? MAP_IS_OLD : elsewhere(slot, slots, session, state);
+        boolean mayBeOwnSoon = awaitsMap(command, session, slots) || awaitsTransfer(slot, session, slots, state);
+        return mayBeOwnSoon ? MAP_IS_OLD : elsewhere(slot, slots, session, state);
     }
 
     private static boolean awaitsMap(Command command, Session session, SlotMap slots) {
@@ -69,6 +70,11 @@ final class Route {
             session.asking(true);
         }
         return session.isAsking() && slots.isMaster() && System.nanoTime() - session.askedAtNs() < MAP_WAIT_NS;
+    }
+
+    /// A script cannot wait, because it may have written already.
+    private static boolean awaitsTransfer(int slot, Session session, SlotMap slots, ServingState state) {
+        return slots.isArrivingAtOnce(slot) && state.awaitsTransfer() && session.caller() == Caller.CLIENT;
     }
 
     /// Whether the command may use a slot that another shard owns: because its keys are moving here and the client

@@ -201,6 +201,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 return;
             }
             var own = slots.shardOfNode(slots.self());
+            dispatch.state().noteConfirmedTransfer();
             reply.onNext(SlotsReceived.newBuilder()
                     .setEpoch(own == null ? 0 : own.getEpoch())
                     .build());

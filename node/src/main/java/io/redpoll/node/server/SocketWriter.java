@@ -8,8 +8,8 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/// Writes replies straight to the socket if nothing waits before them. That avoids the work of Netty's queue of outgoing
-/// buffers, which is used for everything else: TLS, NIO, slow clients and errors. Belongs to the event loop.
+/// Writes replies straight to the socket if nothing waits before them. That avoids the work of Netty's queue of
+/// outgoing buffers, which is used for everything else: TLS, NIO, slow clients and errors. Belongs to the event loop.
 final class SocketWriter {
     private final Channel channel;
 

@@ -47,6 +47,13 @@ class SlotMigrationsTest {
         assertEquals("[$one, $two]", cluster.atTarget.ask("MGET {k}1 {k}2"));
     }
 
+    /// redis-py fails if ASK names a node that it does not know yet.
+    @Test
+    void clientsAreRedirectedWithMoved() throws IOException {
+        migrateUntil("success");
+        assertEquals("-MOVED " + SLOT + " 127.0.0.1:" + cluster.target.port(), cluster.atSource.ask("GET {k}"));
+    }
+
     /// Clients cannot reach keys that an unfinished migration left at the target, but the target has their only copy.
     @Test
     void keysThatHaveMovedBeforeAreNotDeleted() throws IOException {

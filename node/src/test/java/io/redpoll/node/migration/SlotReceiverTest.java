@@ -15,6 +15,7 @@ import io.redpoll.proto.rpc.SlotReceiverGrpc;
 import io.redpoll.proto.rpc.SlotsReceived;
 import io.redpoll.proto.tls.PeerSecurity;
 import io.redpoll.testing.Await;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -63,6 +64,25 @@ class SlotReceiverTest {
             assertEquals(reply.formatted(cluster.source.port()), cluster.atTarget.ask(command));
             source.onNext(SlotData.newBuilder().setConfirm(true).build());
             assertEquals(refusal, refusal(answers));
+            channel.shutdownNow();
+        }
+    }
+
+    /// The source may get the new map first, and redirect its clients. They must not be sent back.
+    @Test
+    void aClientWaitsForTheMapOnceTheKeysAreConfirmed() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            long beganNs = System.nanoTime();
+            begin(cluster, channel, answers).onNext(commands("SET {k} v"));
+            assertEquals("", refusal(answers));
+            cluster.atTarget.sendRaw("PING\r\nGET {k}\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertEquals("+PONG", cluster.atTarget.read());
+            cluster.commitTransfer();
+            var reply = cluster.atTarget.read();
+            boolean isWaitOver = System.nanoTime() - beganNs >= TimeUnit.SECONDS.toNanos(2);
+            assertTrue(reply.equals("$v") || (isWaitOver && reply.startsWith("-MOVED")), reply);
             channel.shutdownNow();
         }
     }

@@ -124,6 +124,12 @@ final class TwoMasterCluster implements AutoCloseable {
                 next));
     }
 
+    /// Ends the transfer of [#beginTransfer(int)], so that the target owns the slot.
+    void commitTransfer() {
+        change(next -> apply(
+                TransferSlots.newBuilder().setStep(TransferSlots.Step.COMMIT).build(), next));
+    }
+
     /// Tells only the source that the target's shard has another master, as after a failover of a target that hangs.
     synchronized void replaceTarget() {
         var next = map.toBuilder().setVersion(map.getVersion() + 1);
