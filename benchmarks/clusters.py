@@ -1,5 +1,6 @@
 """Clusters with and without sentinel processes, and a client that follows a shard from master to master."""
 
+import contextlib
 import json
 import pathlib
 import shutil
@@ -48,6 +49,17 @@ class Cluster:
 
     def pid(self, address):
         return int((pathlib.Path(self.directory) / ("node-%d.pid" % port(address))).read_text())
+
+
+@contextlib.contextmanager
+def running(options):
+    """Runs the cluster of bin/up, with the options port, sentinel_port and no_build. Yields the pids by name."""
+    cluster = Cluster(options)
+    try:
+        cluster.up(*["--no-build"] * options.no_build)
+        yield {file.stem: int(file.read_text()) for file in pathlib.Path(cluster.directory).glob("*.pid")}
+    finally:
+        cluster.down()
 
 
 class PlainCluster:

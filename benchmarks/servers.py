@@ -1,6 +1,5 @@
 """Starts, stops and queries the servers to measure. Uses only Python's standard library."""
 
-import contextlib
 import json
 import os
 import pathlib
@@ -195,23 +194,6 @@ def redpoll():
     return Server("redpoll", version or "?", [str(HOME / "bin" / "redpoll-node"), "--save", ""])
 
 
-@contextlib.contextmanager
-def cluster(options):
-    """Runs the cluster of bin/up, with the options port, sentinel_port and no_build. Yields the pids by name."""
-    directory = pathlib.Path(tempfile.mkdtemp(prefix="bench-cluster-"))
-    up = [HOME / "bin" / "up", "--dir", directory, "--port", str(options.port),
-          "--sentinel-port", str(options.sentinel_port)]
-    try:
-        done = subprocess.run(
-            up + ["--no-build"] * options.no_build, capture_output=True, text=True, check=False)
-        if done.returncode:
-            raise SystemExit("bin/up failed: " + done.stderr + done.stdout)
-        yield {file.stem: int(file.read_text()) for file in directory.glob("*.pid")}
-    finally:
-        subprocess.run([HOME / "bin" / "down", "--dir", directory], capture_output=True, check=False)
-        shutil.rmtree(directory, ignore_errors=True)
-
-
 def c_server(name):
     program = shutil.which(name + "-server")
     if program is None:
@@ -233,14 +215,6 @@ def chosen(names):
     if not servers:
         raise SystemExit("no server to measure")
     return servers
-
-
-def await_that(what, holds, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > deadline:
-            raise SystemExit("not within %d s: %s" % (seconds, what))
-        time.sleep(0.02)
 
 
 def processor():
