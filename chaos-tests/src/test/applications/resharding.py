@@ -1,10 +1,12 @@
 """redis-py's cluster client writes and reads until SIGTERM, and then once more: resharding.py HOST PORT KEY..."""
+import logging
 import signal
 import sys
 import time
 
 from redis.cluster import RedisCluster
 
+logging.disable()  # redis-py logs each redirect that it follows as an error
 client = RedisCluster(host=sys.argv[1], port=int(sys.argv[2]))
 keys = sys.argv[3:]
 signals = []

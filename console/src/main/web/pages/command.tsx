@@ -64,10 +64,10 @@ export function CommandLine(props: {
   useLayoutEffect(() => field.current?.focus(), [question]);
   useLayoutEffect(() => log.current?.scrollTo(0, log.current.scrollHeight), [exchanges]);
 
-  async function run(sent: string, confirmed: boolean) {
+  async function run(sent: string, confirmed: boolean, target = node) {
     setQuestion(undefined);
     setRunning((count) => count + 1);
-    const answer = await post<Answer>("command", { line: sent, node, confirmed }).catch(
+    const answer = await post<Answer>("command", { line: sent, node: target, confirmed }).catch(
       (error: Error): Answer => ({ reply: error.message, failed: true }),
     );
     setRunning((count) => count - 1);
@@ -179,7 +179,7 @@ export function CommandLine(props: {
         <Confirmation
           title={`Run this on ${question.node}?`}
           action="Run"
-          onConfirm={() => run(question.line, true)}
+          onConfirm={() => run(question.line, true, question.node)}
           onCancel={() => setQuestion(undefined)}
         >
           <p class="key">{question.line}</p>

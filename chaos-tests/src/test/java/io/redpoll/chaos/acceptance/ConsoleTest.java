@@ -209,6 +209,9 @@ class ConsoleTest {
         }
         assertEquals("(nil)", post("command", Map.of("line", "GET nothing-like-this")));
         assertEquals("(empty array)", post("command", Map.of("line", "CONFIG GET nothing-like-this")));
+        for (var line : List.of("CONFIG GET RequirePass", "CONFIG GET port require*")) {
+            assertTrue(post("command", Map.of("line", line)).contains("shows no passwords"), line);
+        }
     }
 
     /// Sends a request as the page would. Returns its error or its reply.

@@ -64,10 +64,16 @@ class ReshardingTest {
                 () -> Wire.ask(master, "ROLE") instanceof List<?> role && "master".equals(role.getFirst()));
         assertEquals(1L, Wire.ask(master, "FCALL", "one", "0"));
         succeed(cluster.cli("rebalance", "--yes"));
-        assertEquals(5461, Topology.of(entrance).slotsOf(master).cardinality(), 1);
+        Await.until(
+                master + " has a third of the slots",
+                STEP,
+                () -> Math.abs(Topology.of(entrance).slotsOf(master).cardinality() - 5461) <= 1);
         succeed(cluster.cli("remove", master.address(), "--yes"));
         assertEquals(0L, Wire.ask(master, "DBSIZE"));
-        assertEquals(4, Topology.of(entrance).entries().size());
+        Await.until(
+                master + " is forgotten",
+                STEP,
+                () -> Topology.of(entrance).entries().size() == 4);
     }
 
     private static void succeed(Programs.Outcome outcome) {

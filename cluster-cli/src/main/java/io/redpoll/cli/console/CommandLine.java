@@ -7,6 +7,7 @@ import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigWords;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -41,6 +42,9 @@ final class CommandLine {
         }
         var rules = rules(words);
         rules.requireAllowed(isReadOnly);
+        if (isReadOnly && rules.name().equals("config|get")) {
+            requireNoSecret(words);
+        }
         var chosen = body.path("node").asText("");
         var node = chosen.isEmpty()
                 ? nodeOfKey(words)
@@ -50,6 +54,13 @@ final class CommandLine {
         return warning == null || body.path("confirmed").asBoolean()
                 ? send(node, words, result)
                 : result.put("warning", warning);
+    }
+
+    /// Refuses CONFIG GET of a password, with which the user could write in another way. A pattern may match one.
+    private static void requireNoSecret(List<byte[]> words) {
+        if (words.stream().map(Replies::shown).anyMatch(name -> Config.isSecret(name) || !name.matches("[\\w-]+"))) {
+            throw new OperatorException("with --read-only, CONFIG GET shows no passwords and accepts no patterns");
+        }
     }
 
     /// Finds the command or its subcommand in the server's table.

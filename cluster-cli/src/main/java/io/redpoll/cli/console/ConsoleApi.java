@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 
 /// Handles the requests of the console's web pages: reads, event streams and changes.
 final class ConsoleApi {
@@ -28,6 +29,10 @@ final class ConsoleApi {
     private static final int COMMANDS_COUNT = 100;
     private static final int WATCH_SECONDS_MAX = 60;
 
+    /// How many searches for keys and monitors may run at once, for all users, because each puts load on the nodes.
+    private static final int SEARCHES_MAX = 4;
+
+    private final Semaphore searches = new Semaphore(SEARCHES_MAX);
     private final Sessions sessions;
     private final Operations operations;
     private final CommandDocs docs;
@@ -106,10 +111,24 @@ final class ConsoleApi {
             case "overview" -> overview(session, events);
             case "activity" ->
                 activity(session, query.getOrDefault("of", ""), "day".equals(query.get("range")), events);
-            case "large-keys" -> scan(session, Order.LARGEST, events);
-            case "expiring-keys" -> scan(session, Order.FIRST_TO_EXPIRE, events);
-            case "monitor" -> new CommandSampler(session).run(query.getOrDefault("node", ""), seconds(query), events);
-            default -> operations.follow(session, events);
+            case "operation" -> operations.follow(session, events);
+            default -> search(session, name, query, events);
+        }
+    }
+
+    private void search(Session session, String name, Map<String, String> query, Events events)
+            throws IOException, InterruptedException {
+        if (!searches.tryAcquire()) {
+            throw new OperatorException(SEARCHES_MAX + " searches and monitors are running already: try again later");
+        }
+        try {
+            switch (name) {
+                case "large-keys" -> scan(session, Order.LARGEST, events);
+                case "expiring-keys" -> scan(session, Order.FIRST_TO_EXPIRE, events);
+                default -> new CommandSampler(session).run(query.getOrDefault("node", ""), seconds(query), events);
+            }
+        } finally {
+            searches.release();
         }
     }
 

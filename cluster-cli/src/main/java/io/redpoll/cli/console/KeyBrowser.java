@@ -22,6 +22,7 @@ final class KeyBrowser {
     private static final int TIMEOUT_MS = 5_000;
     private static final int FOUND_MAX = 100;
     private static final int PART = 100;
+    private static final long PART_BYTES = 4 << 20;
     private static final String NO_ACCESS = "no access";
     private static final int TEXT_PART = 16 << 10;
 
@@ -140,21 +141,32 @@ final class KeyBrowser {
             RespClient resp, byte[] key, String from, ObjectNode to, String length, String range, int width) {
         long first = from.isEmpty() ? 0 : Long.parseLong(from);
         long count = number(resp, length, key);
-        var words = new ArrayList<Object>(List.of(range, key, Long.toString(first), Long.toString(first + PART - 1)));
+        to.put("length", count);
+        long next = first + partSize(to);
+        var words = new ArrayList<Object>(List.of(range, key, Long.toString(first), Long.toString(next - 1)));
         if (width == 2) {
             words.add("WITHSCORES");
         }
         rows(to, (List<?>) require(resp, words.toArray()), width);
-        to.put("length", count);
-        if (first + PART < count) {
-            to.put("next", Long.toString(first + PART));
+        if (next < count) {
+            to.put("next", Long.toString(next));
         }
+    }
+
+    /// How many elements to read at once: fewer if they are large, because they must fit into the heap.
+    ///
+    /// @param key has the `bytes` and the `length` of the key
+    private static int partSize(ObjectNode key) {
+        long elementBytes =
+                key.get("bytes").asLong() / Math.max(1, key.get("length").asLong());
+        return Math.clamp(PART_BYTES / Math.max(1, elementBytes), 1, PART);
     }
 
     private static void byCursor(
             RespClient resp, byte[] key, String from, ObjectNode to, String length, String scan, int width) {
         to.put("length", number(resp, length, key));
-        var reply = (List<?>) require(resp, scan, key, from.isEmpty() ? "0" : from, "COUNT", Integer.toString(PART));
+        var reply = (List<?>)
+                require(resp, scan, key, from.isEmpty() ? "0" : from, "COUNT", Integer.toString(partSize(to)));
         rows(to, (List<?>) reply.getLast(), width);
         var next = new String((byte[]) reply.getFirst(), US_ASCII);
         if (!next.equals("0")) {
@@ -189,7 +201,7 @@ final class KeyBrowser {
     private static void stream(RespClient resp, byte[] key, String from, ObjectNode to) {
         to.put("length", number(resp, "XLEN", key));
         var first = from.isEmpty() ? "-" : "(" + from;
-        var entries = (List<?>) require(resp, "XRANGE", key, first, "+", "COUNT", Integer.toString(PART));
+        var entries = (List<?>) require(resp, "XRANGE", key, first, "+", "COUNT", Integer.toString(partSize(to)));
         var rows = to.putArray("rows");
         for (var each : entries) {
             var entry = (List<?>) each;
@@ -197,7 +209,7 @@ final class KeyBrowser {
                     .add(cell((byte[]) entry.getFirst()))
                     .add(cell(joined((List<?>) entry.getLast()).getBytes(UTF_8)));
         }
-        if (entries.size() == PART) {
+        if (entries.size() == partSize(to)) {
             to.put("next", shown(((List<?>) entries.getLast()).getFirst()));
         }
         var groups = to.putArray("groups");

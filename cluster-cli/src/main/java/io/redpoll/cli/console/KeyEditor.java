@@ -57,6 +57,7 @@ final class KeyEditor {
 
     private static void add(RespClient resp, byte[] key, JsonNode body) {
         var first = value(body, 0);
+        require(Replies.of(resp, "EXISTS", key), CHANGED); // a new key would not have the expiry of the old one
         switch (body.path("type").asText()) {
             case "hash" -> require(Replies.of(resp, "HSETNX", key, first, value(body, 1)), EXISTS);
             case "list" -> require(Replies.of(resp, "RPUSHX", key, first), CHANGED);
@@ -83,15 +84,7 @@ final class KeyEditor {
                         key,
                         () -> is(old, Replies.of(resp, "LINDEX", key, index)),
                         List.of(List.of("LSET", key, index, value(body, 0))));
-            case "set" ->
-                transaction(
-                        resp,
-                        key,
-                        () -> isDone(Replies.of(resp, "SISMEMBER", key, old)),
-                        // In this order, the set is never empty, so it keeps its expiry.
-                        Arrays.equals(old, value(body, 0))
-                                ? List.of()
-                                : List.of(List.of("SADD", key, value(body, 0)), List.of("SREM", key, old)));
+            case "set" -> replaceMember(resp, key, old, value(body, 0));
             case "zset" ->
                 transaction(
                         resp,
@@ -100,6 +93,18 @@ final class KeyEditor {
                         List.of(List.of("ZADD", key, value(body, 1), old)));
             default -> throw new OperatorException("elements of this type cannot be changed");
         }
+    }
+
+    private static void replaceMember(RespClient resp, byte[] key, byte[] old, byte[] member) {
+        if (isDone(Replies.of(resp, "SISMEMBER", key, member))) {
+            throw new OperatorException(EXISTS);
+        }
+        transaction(
+                resp,
+                key,
+                () -> isDone(Replies.of(resp, "SISMEMBER", key, old)),
+                // In this order, the set is never empty, so it keeps its expiry.
+                List.of(List.of("SADD", key, member), List.of("SREM", key, old)));
     }
 
     private static void delete(RespClient resp, byte[] key, JsonNode body) {

@@ -3,6 +3,7 @@ package io.redpoll.cli.console;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.cli.backup.BackupCommand;
 import io.redpoll.cli.cluster.ClusterOptions;
+import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.membership.AddCommand;
@@ -65,7 +66,9 @@ final class Operations {
     /// Starts an operation if its plan is still the one that the user saw. A plan that depends on the keys or the load
     /// changes all the time, so it is not compared.
     JsonNode start(Session session, JsonNode request) {
-        if (measure(request) == Measure.SLOTS
+        boolean isPlanStable =
+                !request.path("operation").asText().equals("rebalance") || measure(request) == Measure.SLOTS;
+        if (isPlanStable
                 && !planText(session, request).equals(request.path("plan").asText())) {
             throw new OperatorException("the cluster has changed since the plan was made: look at the new plan");
         }
@@ -121,7 +124,15 @@ final class Operations {
         if (commands == null) {
             throw new OperatorException("unknown operation: " + operation);
         }
-        try (var resp = new RespClient(Nodes.anyMaster(session.monitor.view()), session.credentials)) {
+        var view = session.monitor.view();
+        view.map().getNodesList().stream()
+                .filter(node -> !node.getFailing())
+                .forEach(node -> requirePermissions(session, NodeAddress.of(node), commands));
+    }
+
+    /// Each node may have its own rules for a user.
+    private static void requirePermissions(Session session, NodeAddress node, List<String> commands) {
+        try (var resp = new RespClient(node, session.credentials)) {
             for (var command : commands) {
                 var words = new ArrayList<>(List.of("ACL", "DRYRUN", session.user));
                 words.addAll(List.of(command.split(" ", -1)));

@@ -62,6 +62,9 @@ public final class MoveOptions {
     public ClusterView resume(Terminal terminal, Sentinels sentinels) {
         var before = sentinels.view();
         if (isDryRun) {
+            if (!options.isJson() && before.map().getMovesCount() + before.map().getTransfersCount() > 0) {
+                terminal.line("Some slots are moving already. These come first, and the plan is then made again");
+            }
             return before;
         }
         var view = awaitMigrations(terminal, before) ? sentinels.newestView() : before;

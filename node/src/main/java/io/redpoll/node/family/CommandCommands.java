@@ -173,12 +173,18 @@ public final class CommandCommands implements Family {
 
     /// Replies with an array of keys.
     void commandGetkeys(Call call) {
-        var inner = call.from(2);
+        var inner = innerCommand(call);
         var keys = keys(inner);
         call.reply().array(keys.count());
         for (int i = 0; i < keys.count(); i++) {
             call.reply().bulk(inner.at(keys.at(i)));
         }
+    }
+
+    /// The command whose keys are wanted. Its arguments may be passwords, so MONITOR and the logs do not show them.
+    private static Arguments innerCommand(Call call) {
+        call.secretFrom(3);
+        return call.from(2);
     }
 
     final Command commandGetkeysandflags = runs("command|getkeysandflags command [arg ...]", LOADING, STALE)
@@ -189,7 +195,7 @@ public final class CommandCommands implements Family {
 
     /// Replies with an array with a pair for each key: the key and its access flags.
     void commandGetkeysandflags(Call call) {
-        var inner = call.from(2);
+        var inner = innerCommand(call);
         var keys = keys(inner);
         var reply = call.reply();
         reply.array(keys.count());

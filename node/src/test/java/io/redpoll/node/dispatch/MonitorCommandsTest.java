@@ -30,6 +30,9 @@ class MonitorCommandsTest {
                 > HELLO 3 AUTH user password
                 < -WRONGPASS invalid username-password pair or user is disabled.
                 m< +1….… [3 127.0.0.1:…] "HELLO" "3" "AUTH" "(redacted)" "(redacted)"
+                > COMMAND GETKEYS AUTH password
+                < -ERR The command has no key arguments
+                m< +1….… [3 127.0.0.1:…] "COMMAND" "GETKEYS" "AUTH" "(redacted)"
                 """);
     }
 
