@@ -11,7 +11,7 @@ import { Activity } from "./pages/activity";
 import { Browse } from "./pages/browse";
 import { Clients } from "./pages/clients";
 import { CommandLine, type Exchange } from "./pages/command";
-import { CostlyKeys } from "./pages/keys";
+import { TopKeys } from "./pages/keys";
 import { Monitor } from "./pages/monitor";
 import { Operations } from "./pages/operations";
 import { Overview } from "./pages/overview";
@@ -20,9 +20,9 @@ import { ThemeSwitch } from "./theme";
 const PAGES = {
   overview: "Overview",
   activity: "Activity",
-  keys: "Costly keys",
+  keys: "Top keys",
   browse: "Data",
-  clients: "Clients",
+  clients: "Clients and logs",
   monitor: "Monitor",
   command: "Command line",
   operations: "Operations",
@@ -142,7 +142,7 @@ function Console(props: { user: User; onLogout: () => void; onExpiry: () => void
         </nav>
         <span class="user">
           {user.readOnly && <span class="label">read-only</span>}
-          <span class="quiet">{user.user}</span>
+          <span class="quiet">User: {user.user}</span>
           <ThemeSwitch />
           <button type="button" class="plain" onClick={logOut}>
             Log out
@@ -159,7 +159,7 @@ function Console(props: { user: User; onLogout: () => void; onExpiry: () => void
           <Overview cluster={cluster} staleSince={isStale ? newsAt.current : undefined} isReadOnly={user.readOnly} />
         )}
         {cluster && page === "activity" && <Activity cluster={cluster} />}
-        {cluster && page === "keys" && <CostlyKeys />}
+        {cluster && page === "keys" && <TopKeys />}
         {cluster && page === "browse" && <Browse isReadOnly={user.readOnly} />}
         {cluster && page === "clients" && <Clients />}
         {cluster && page === "monitor" && <Monitor cluster={cluster} />}

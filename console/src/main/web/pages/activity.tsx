@@ -18,7 +18,7 @@ const SECONDS = { recent: 900, day: 24 * 3600 };
 type Range = keyof typeof SECONDS;
 
 const CHARTS: { title: string; metrics: Record<string, string>; unit: (value: number) => string }[] = [
-  { title: "Operations per second", metrics: { operations: "operations" }, unit: figure },
+  { title: "Commands per second", metrics: { operations: "commands" }, unit: figure },
   {
     title: "Time of commands, percentiles",
     metrics: { p50: "median", p99: "99 %", p999: "99.9 %" },
@@ -117,7 +117,7 @@ export function Activity(props: { cluster: Cluster }) {
               { name: "Command", cell: (row) => <code>{row.command.toUpperCase()}</code> },
               { name: "Calls/s", cell: (row) => figure(row.calls), isNumber: true },
               { name: "Time per call", cell: (row) => microseconds(row.microseconds / row.calls), isNumber: true },
-              { name: "Of a core", cell: (row) => `${(row.microseconds / 1e4).toFixed(1)} %`, isNumber: true },
+              { name: "CPU (% of a core)", cell: (row) => `${(row.microseconds / 1e4).toFixed(1)} %`, isNumber: true },
             ]}
           />
         </section>

@@ -70,7 +70,7 @@ export function Clients() {
   return (
     <>
       <div class="toolbar">
-        <h1>Who is there?</h1>
+        <h1>Clients, subscriptions, slow log and failed logins</h1>
         <button
           type="button"
           class="secondary"

@@ -47,10 +47,10 @@ export function KeyLink(props: { name: string; id: string }) {
   );
 }
 
-export function CostlyKeys() {
+export function TopKeys() {
   return (
     <>
-      <h1>Which keys cost most?</h1>
+      <h1>Hot, large and expiring keys</h1>
       <Hot />
       <Scan path="large-keys" />
       <Scan path="expiring-keys" />
@@ -165,7 +165,7 @@ function Scan(props: { path: keyof typeof SCANS }) {
             { name: "Key", cell: (row) => <KeyLink name={row.key} id={row.id} /> },
             { name: "Type", cell: (row) => row.type },
             { name: "Expires", cell: (row) => (row.expiresAt ? moment(row.expiresAt) : expiry(row.ttlMs)) },
-            { name: "Node", cell: (row) => row.node },
+            { name: "Examined on", cell: (row) => row.node },
             { name: "Memory", cell: (row) => bytes(row.bytes), isNumber: true },
           ]}
         />

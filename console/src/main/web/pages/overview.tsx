@@ -71,8 +71,8 @@ function Health(props: { cluster: Cluster }) {
       <div class="headline">
         <h1 aria-live="polite">{isKnown ? title(problems.length, warnings.length) : "Checking the cluster"}</h1>
         <dl class="figures">
-          <Figure name="Operations" value={shown(sum("operations"), (value) => `${figure(value)}/s`)} />
-          <Figure name="99th percentile" value={shown(all("p99", (values) => Math.max(0, ...values)), microseconds)} />
+          <Figure name="Commands" value={shown(sum("operations"), (value) => `${figure(value)}/s`)} />
+          <Figure name="Latency (p99)" value={shown(all("p99", (values) => Math.max(0, ...values)), microseconds)} />
           <Figure name="Keys" value={count(keys)} />
           <Figure name="Memory" value={shown(sum("memory"), bytes)} />
           <Figure name="Clients" value={shown(sum("clients"), count)} />
@@ -225,7 +225,7 @@ function Nodes(props: { cluster: Cluster; isStale: boolean; isReadOnly: boolean 
               isStale ? "unknown" : <span class={!node.ok ? "not-ok" : node.late ? "late" : "ok"}>{state(node)}</span>,
           },
           { name: "Keys", cell: (node) => (node.keys === undefined ? "–" : count(node.keys)), isNumber: true },
-          { name: "Operations/s", cell: (node) => used(node, "operations", figure), isNumber: true },
+          { name: "Commands/s", cell: (node) => used(node, "operations", figure), isNumber: true },
           { name: "Memory", cell: memory, isNumber: true },
           { name: "Processor", cell: (node) => used(node, "processor", (percent) => `${percent} %`), isNumber: true },
           {

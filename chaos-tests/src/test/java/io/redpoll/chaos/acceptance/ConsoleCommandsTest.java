@@ -111,7 +111,7 @@ class ConsoleCommandsTest {
             return page().contains(HOSTILE) && page().contains("this is a sample");
         });
         takePictures("monitor");
-        control("Clients").click();
+        control("Clients and logs").click();
         Await.until(
                 "the node is no longer monitored",
                 PATIENCE,

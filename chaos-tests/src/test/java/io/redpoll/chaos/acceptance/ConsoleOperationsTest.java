@@ -129,7 +129,7 @@ class ConsoleOperationsTest {
             assertEquals(1L, wire.ask("WAIT", "1", "0")); // the console examines the replica
         }
         open(cluster, "--sentinels", cluster.sentinels().getFirst().address());
-        control("Costly keys").click();
+        control("Top keys").click();
         control("Find expiring keys").click();
         Await.until(
                 "the keys are in the order of their expiry",

@@ -76,7 +76,7 @@ class ConsoleTest {
         awaitText("INFO");
         takePictures("activity");
 
-        control("Costly keys").sendKeys(Keys.ENTER);
+        control("Top keys").sendKeys(Keys.ENTER);
         control("Find large keys").sendKeys(Keys.ENTER);
         awaitText("archive");
         control("Find hot keys").click();
@@ -90,7 +90,7 @@ class ConsoleTest {
         try (var subscriber = new Wire(master)) {
             subscriber.ask("SUBSCRIBE", "news" + HOSTILE);
             Wire.ask(master, "AUTH", "intruder" + HOSTILE, "guess");
-            control("Clients").click();
+            control("Clients and logs").click();
             awaitText("Slow commands");
             awaitText("Last command");
             awaitText("news" + HOSTILE);
@@ -164,7 +164,7 @@ class ConsoleTest {
         control("Log out").click();
         logIn("reader", "secret");
         awaitText("The cluster is healthy");
-        control("Clients").click();
+        control("Clients and logs").click();
         awaitText("no permissions to run the 'client|list' command");
         awaitText("no permissions to run the 'pubsub|channels' command");
         awaitText("no permissions to run the 'acl|log' command");
@@ -235,7 +235,7 @@ class ConsoleTest {
         try {
             awaitText("Node " + master.address() + " does not answer");
             awaitText("Master before");
-            control("Clients").click();
+            control("Clients and logs").click();
             awaitText("Last command");
             awaitText("Incomplete, because these nodes do not answer: " + master.address());
             control("Data").click();
