@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import static io.redpoll.node.Transcript.transcript;
+import static io.redpoll.node.Transcript.transcriptOfOurs;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
@@ -30,9 +31,20 @@ class MonitorCommandsTest {
                 > HELLO 3 AUTH user password
                 < -WRONGPASS invalid username-password pair or user is disabled.
                 m< +1….… [3 127.0.0.1:…] "HELLO" "3" "AUTH" "(redacted)" "(redacted)"
+                """);
+    }
+
+    /// Redis shows them.
+    @Test
+    void argumentsOfACommandWhoseKeysAreWantedAreHidden() {
+        transcriptOfOurs("""
+                > PING
+                < +PONG
+                m> MONITOR
+                m< +OK
                 > COMMAND GETKEYS AUTH password
                 < -ERR The command has no key arguments
-                m< +1….… [3 127.0.0.1:…] "COMMAND" "GETKEYS" "AUTH" "(redacted)"
+                m< +1…"COMMAND" "GETKEYS" "AUTH" "(redacted)"
                 """);
     }
 

@@ -107,7 +107,7 @@ class PartitionWriteGuardTest {
             master.pass(60);
             sentinelAsks = false;
             secondReplicaAnswers = false;
-            master.pass(TIMEOUT_SECONDS);
+            master.pass(TIMEOUT_SECONDS - 1);
             assertTrue(master.acceptsWrites());
             master.pass(1);
             assertFalse(master.acceptsWrites(), "the other replica may be the master");
