@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Where the processes of [LocalServers] run: their addresses and their disks.
+/// Provides the network address and the disk of each process of [LocalServers].
 public interface Hosts extends AutoCloseable {
     /// All servers share the loopback address and the disk of this machine.
     Hosts LOOPBACK = new Hosts() {

@@ -9,7 +9,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// Where the console's process may write and connect to for a user. The command line decides that, never the browser.
+/// The backup directory and the allowed hosts for operations of the console. They are command-line options, so a
+/// browser cannot change them.
 final class OperationLimits {
     @Option(
             names = "--backup-dir",

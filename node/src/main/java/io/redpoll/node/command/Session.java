@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A client's connection as commands see it: its user and its state.
 ///
+/// The class is long, but mostly fields and their accessors. Every command reads several of them, so they are in one
+/// object.
+///
 /// Owned by the event loop of its connection. Other threads may read the values that CLIENT LIST shows, which may be
 /// slightly out of date. For everything else they must go through [#connection()].
 public final class Session {

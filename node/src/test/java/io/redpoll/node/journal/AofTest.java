@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The log's files, on a simulated disk, step by step.
+///
+/// Writing and loading are tested in one class, because a test of loading first needs files that the writer has made.
 @Tag("slow")
 class AofTest {
     private static final Path LOG = AofNode.CONFIG.path();
