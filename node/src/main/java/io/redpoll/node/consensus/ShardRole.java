@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /// - A node that has promised an epoch refuses all requests of older epochs.
 /// - A promise is on disk before the reply is sent.
 ///
+/// The replication thread does not hold the caller's lock. Until it has stopped, it may accept a master and so change
+/// the shard, the promise and the journal. A request is therefore checked again after the node has stopped following.
+///
 /// Changes are made one at a time: the caller holds a lock. Any thread may ask whether the node leads.
 public final class ShardRole {
     private static final Logger LOG = Logger.getLogger(ShardRole.class.getName());
@@ -163,16 +166,11 @@ public final class ShardRole {
                 stepDown("epoch " + request.getEpoch() + " was promised");
             }
             node.stopFollowing();
-            lease.awaitEnd();
-            joinIfNew(request.getShardId());
-            identity.promise(request.getEpoch(), request.getCoordinator());
+            refusal = refusePromise(request);
+            if (refusal == null) {
+                grant(request);
+            }
             node.promised();
-            LOG.log(
-                    Level.INFO,
-                    "Election: promised epoch {0} to {1} at journal position {2}; masters of older epochs are refused from now on",
-                    new Object[] {
-                        Long.toString(request.getEpoch()), request.getCoordinator(), Long.toString(journal.end())
-                    });
         }
         return PromiseReply.newBuilder()
                 .setGranted(refusal == null)
@@ -184,6 +182,17 @@ public final class ShardRole {
                 .setIncarnation(incarnation)
                 .setKeys(node.keys())
                 .build();
+    }
+
+    private void grant(PromiseRequest request) throws IOException {
+        lease.awaitEnd();
+        joinIfNew(request.getShardId());
+        identity.promise(request.getEpoch(), request.getCoordinator());
+        LOG.log(
+                Level.INFO,
+                "Election: promised epoch {0} to {1} at journal position {2}; masters of older epochs are refused from now on",
+                new Object[] {Long.toString(request.getEpoch()), request.getCoordinator(), Long.toString(journal.end())
+                });
     }
 
     private @Nullable String refusePromise(PromiseRequest request) {
@@ -217,6 +226,9 @@ public final class ShardRole {
         var refusal = refuseLead(request);
         if (refusal == null && !isLeading(request.getEpoch())) {
             node.stopFollowing();
+            refusal = refuseLead(request);
+        }
+        if (refusal == null && !isLeading(request.getEpoch())) {
             agreement.beginLeading();
             agreement.known(request.getStrictReplicas(), request.getNodesList());
             begin(request.getEpoch(), request.getCoordinator());

@@ -1,0 +1,147 @@
+package io.redpoll.node.consensus;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.config.JournalDirectives;
+import io.redpoll.node.config.NodeDirectives;
+import io.redpoll.node.journal.Disk;
+import io.redpoll.node.journal.Journal;
+import io.redpoll.proto.rpc.LeadRequest;
+import io.redpoll.proto.rpc.PromiseRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// A sentinel's request arrives while the replication thread accepts another master.
+class ShardRoleTest {
+    private static final PromiseRequest PROMISE = PromiseRequest.newBuilder()
+            .setShardId("own")
+            .setEpoch(1)
+            .setCoordinator("sentinel")
+            .build();
+
+    private final Journal journal = new Journal(JournalDirectives.of(NodeDirectives.defaults()));
+    private final NodeIdentity identity;
+    private final ShardRole role;
+    private Runnable lastStepOfFollower = () -> {};
+
+    ShardRoleTest(@TempDir Path directory) throws IOException {
+        var random = new Random(1);
+        var nowNs = new AtomicLong();
+        identity = NodeIdentity.open(directory, Disk.system(), random);
+        role = new ShardRole(
+                new EmptyNode(),
+                identity,
+                Leader.at("localhost", 1),
+                journal,
+                new ServingState(true, identity.nodeId()),
+                new StrictAgreement(new Quorum(), journal, () -> true),
+                new Lease(() -> nowNs.addAndGet(TimeUnit.SECONDS.toNanos(1))),
+                random);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        journal.close();
+    }
+
+    /// Does what [LeaderCheck] does with a master that it accepts.
+    private void acceptMasterMeanwhile(String shard, long epoch) {
+        lastStepOfFollower = () -> {
+            try {
+                identity.join(shard);
+                identity.promise(epoch, "another sentinel");
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        };
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, 1", "own, 2"})
+    void theNodeDoesNotLead(String shard, long epoch) throws IOException {
+        var promise = role.promise(PROMISE);
+        acceptMasterMeanwhile(shard, epoch);
+        var reply = role.lead(LeadRequest.newBuilder()
+                .setShardId(PROMISE.getShardId())
+                .setEpoch(PROMISE.getEpoch())
+                .setCoordinator(PROMISE.getCoordinator())
+                .setIncarnation(promise.getIncarnation())
+                .setPosition(promise.getPosition())
+                .build());
+        assertFalse(reply.getLeading());
+        assertFalse(role.isLeading());
+        assertEquals("another sentinel", identity.coordinator());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, 1", "own, 1", "own, 2"})
+    void theNodeGrantsNoPromise(String shard, long epoch) throws IOException {
+        acceptMasterMeanwhile(shard, epoch);
+        assertFalse(role.promise(PROMISE).getGranted());
+        assertEquals("another sentinel", identity.coordinator());
+    }
+
+    private final class EmptyNode implements ShardRole.Node {
+        @Override
+        public void stopFollowing() {
+            lastStepOfFollower.run();
+        }
+
+        @Override
+        public long keys() {
+            return 0;
+        }
+
+        @Override
+        public boolean isFollowing() {
+            return true;
+        }
+
+        @Override
+        public boolean isInFullSync() {
+            return false;
+        }
+
+        @Override
+        public boolean isCaughtUp() {
+            return true;
+        }
+
+        @Override
+        public void caughtUp(boolean is) {}
+
+        @Override
+        public void holdCommands() {}
+
+        @Override
+        public void promised() {}
+
+        @Override
+        public void awaitWrites() {}
+
+        @Override
+        public void leadershipEnded(long leadership, String reason) {}
+
+        @Override
+        public void beforeEpoch(long epoch) {}
+
+        @Override
+        public void epochBegan() {}
+
+        @Override
+        public void leads() {}
+
+        @Override
+        public void follow(Leader leader) {}
+    }
+}
