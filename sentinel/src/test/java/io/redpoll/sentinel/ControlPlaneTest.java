@@ -91,6 +91,16 @@ class ControlPlaneTest {
         Await.until("failover", nodes.get(2)::leads);
     }
 
+    /// The leader keeps running here, so no timeout can cause the election.
+    @Test
+    void followerStartsAnElectionWithoutATimeout() throws Exception {
+        int leading = sentinels.leading();
+        var follower = sentinels.get((leading + 1) % 3).group();
+        long term = follower.term();
+        follower.startElection(sentinels.members.get(leading));
+        Await.until("the next term", () -> follower.term() > term);
+    }
+
     /// The tool that creates the cluster does not know the TLS ports, but the nodes have announced them.
     @Test
     void nodesOfANewClusterHaveThePortsThatTheyAnnounced() throws Exception {

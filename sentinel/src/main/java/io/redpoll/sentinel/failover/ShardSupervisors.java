@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
 /// The tasks of the group's leader: a [ShardSupervisor] for each shard, a [ReplicaDiscovery] for each monitored
-/// master, and marking nodes as down in the state. Idle while another sentinel leads.
+/// master, and marking nodes as down in the state. While another sentinel leads, only [EarlyRaftElection] runs.
 public final class ShardSupervisors {
     private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -30,6 +30,7 @@ public final class ShardSupervisors {
     private final Events events;
     private final MonotonicClock clock;
     private final Election election;
+    private final EarlyRaftElection earlyElection;
     private final ReplicaDiscovery discovery;
     private final StrictReplicaCounts strict;
     private final FailoverCounts counts;
@@ -53,6 +54,7 @@ public final class ShardSupervisors {
         this.clock = clock;
         this.roundAtNs = clock.nowNs();
         this.election = new Election(group, channels, health, events, ownId);
+        this.earlyElection = new EarlyRaftElection(group, health, events);
         this.strict = new StrictReplicaCounts(group, channels, health, events, clock);
         this.discovery = new ReplicaDiscovery(group, channels, health, events);
     }
@@ -63,7 +65,7 @@ public final class ShardSupervisors {
     public boolean tick() {
         if (!group.leads()) {
             supervisors.clear();
-            return false;
+            return earlyElection.tick();
         }
         var state = group.state();
         boolean isBusy = false;

@@ -218,7 +218,7 @@ public final class Health implements AutoCloseable {
             long periodNs = node.periodNs(isHurried);
             pauseNs = Math.min(pauseNs, periodNs - Math.floorMod(nowNs, periodNs));
             boolean isDoubtful = node.down
-                    ? !node.objectivelyDown && nowNs - node.downSinceNs < LATER_NS
+                    ? (!node.objectivelyDown || opinions.isInDoubt()) && nowNs - node.downSinceNs < LATER_NS
                     : node.isInDoubt() || node.silenceNs() > node.graceNs() + ANSWER_NS;
             if (isDoubtful) {
                 return DOUBT_PAUSE_NS;
@@ -264,6 +264,17 @@ public final class Health implements AutoCloseable {
     public long sentinelSilenceMs(String id) {
         long age = opinions.ageMs(id);
         return age >= 0 ? age : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - startedAtNs);
+    }
+
+    /// The other sentinels whose processes have ended. This is up to date only while a node is down, because otherwise
+    /// they are asked rarely.
+    public List<SentinelEntry> crashedSentinels() {
+        return opinions.crashed();
+    }
+
+    /// Whether the process of a master has ended, and a quorum considers that master down.
+    public boolean hasCrashedMaster() {
+        return nodes.values().stream().anyMatch(node -> node.isMaster() && node.objectivelyDown && node.hasCrashed());
     }
 
     /// The nodes that are down, for requests of other sentinels.

@@ -5,6 +5,7 @@ import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.Probes;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -71,6 +72,19 @@ final class Opinions implements AutoCloseable {
                 .mapToLong(last -> last == null ? -1 : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.askedAtNs()))
                 .findFirst()
                 .orElse(-1);
+    }
+
+    /// The sentinels whose processes have ended.
+    List<SentinelEntry> crashed() {
+        return others.entrySet().stream()
+                .filter(entry -> entry.getValue().heartbeat.isGone())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /// Whether a sentinel may have crashed, which will be known soon.
+    boolean isInDoubt() {
+        return others.values().stream().anyMatch(other -> other.heartbeat.isInDoubt());
     }
 
     /// How many of the others considered the node to be down within the last second.

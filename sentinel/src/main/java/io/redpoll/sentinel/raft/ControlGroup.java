@@ -25,6 +25,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -230,9 +233,9 @@ public final class ControlGroup implements AutoCloseable {
 
     /// How soon the group elects a new leader.
     ///
-    /// If the group's leader ends together with a master, the failover waits for the group's next leader. The
-    /// default is longer than necessary on an idle machine, because an unnecessary change of the leader delays a
-    /// failover as well.
+    /// If the group's leader becomes silent together with a master, the failover waits for the group's next leader.
+    /// The default is longer than necessary on an idle machine, because an unnecessary change of the leader delays
+    /// a failover as well.
     public record Timing(int electionMsMin, int electionMsMax) {
         public static final Timing DEFAULT = new Timing(1_000, 1_500);
     }
@@ -345,6 +348,28 @@ public final class ControlGroup implements AutoCloseable {
         } catch (IOException closing) {
             return Optional.empty();
         }
+    }
+
+    /// Makes this sentinel a candidate at once, as if the leader had handed the leadership to it (`TimeoutNow` in
+    /// section 3.10 of Ongaro's dissertation). This is safe even if the leader is running. It does nothing if
+    /// another member leads by now.
+    ///
+    /// @throws IOException if this member is closing
+    public void startElection(Member leader) throws IOException {
+        var last = server.getDivision(GROUP).getRaftLog().getLastEntryTermIndex();
+        var sender = configured().stream()
+                .filter(peer -> peer.member().equals(leader))
+                .findFirst();
+        if (last == null || sender.isEmpty()) {
+            return;
+        }
+        var ignored = server.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(GROUP.toByteString()))
+                        .setRequestorId(ByteString.copyFromUtf8(sender.get().id()))
+                        .setReplyId(ByteString.copyFromUtf8(self.id())))
+                .setLeaderLastEntry(last.toProto())
+                .build());
     }
 
     public long term() {

@@ -215,6 +215,22 @@ class HealthTest {
         assertEquals(List.of("+sdown n1", "+odown n1"), told);
     }
 
+    @Test
+    void sentinelThatCrashesAfterAMasterIsNoticedAtOnce() {
+        network.downForOther.add("n1");
+        network.kill("n1");
+        msUntil(health::hasCrashedMaster);
+        assertEquals(List.of(), health.crashedSentinels());
+        network.kill("other");
+        health.tick();
+        long beganNs = nowNs;
+        while (health.crashedSentinels().isEmpty() && nowNs - beganNs < 1_000 * MS) {
+            nowNs += health.tick();
+        }
+        assertTrue(nowNs - beganNs <= 100 * MS, (nowNs - beganNs) / MS + " ms");
+        assertEquals(List.of(OTHER), health.crashedSentinels());
+    }
+
     /// For a moment, the port still accepts connections and closes them.
     @Test
     void nodeThatIsAboutToEndIsDownSoonAfterIt() {
