@@ -485,6 +485,20 @@ class ClusterCliTest {
     }
 
     @Test
+    void removeWaitsUntilTheNodeRedirectsNoMoreClients() {
+        makeCluster();
+        var leaving = nodes.get(2);
+        leaving.info = "errorstat_ASK:count=3\nerrorstat_MOVED:count=1";
+        leaving.firstInfos.addAll(List.of("errorstat_ASK:count=3", leaving.info, leaving.info));
+        sentinel.onProposal = _ -> ProposalReply.newBuilder()
+                .setAccepted(leaving.firstInfos.isEmpty())
+                .setReason("too early")
+                .build();
+        assertEquals(0, run("", "remove", at(2)), () -> screen);
+        assertTrue(screen.contains("Waiting until clients no longer use " + at(2)), screen);
+    }
+
+    @Test
     void largeKeysAreFoundAlthoughOneIsRefusedAndANodeFails() {
         makeCluster();
         var replies = Map.<String, Object>of(

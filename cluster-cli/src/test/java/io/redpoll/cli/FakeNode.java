@@ -10,6 +10,9 @@ import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 
 /// A fake data node, with the parts that the tool uses. Tests change `status` and `slots`.
@@ -21,6 +24,9 @@ public final class FakeNode extends ShardGrpc.ShardImplBase implements AutoClose
     public volatile String sentinels = "";
     /// The reply to INFO, with one field in each line.
     public volatile String info = "";
+
+    /// Replies to INFO that are each used once, before [#info].
+    final Queue<String> firstInfos = new ConcurrentLinkedQueue<>();
 
     /// Produces the reply to every command for which this class has no built-in reply.
     public volatile Function<List<String>, Object> onCommand =
@@ -51,7 +57,7 @@ public final class FakeNode extends ShardGrpc.ShardImplBase implements AutoClose
 
     private Object reply(List<String> words) {
         if (words.getFirst().equals("INFO")) {
-            return info.replace("\n", "\r\n");
+            return Objects.requireNonNullElse(firstInfos.poll(), info).replace("\n", "\r\n");
         }
         return switch (String.join(" ", words).toLowerCase(java.util.Locale.ROOT)) {
             case "config get cluster-sentinels" -> List.of("cluster-sentinels", sentinels);

@@ -85,7 +85,7 @@ class ClusterToolTest {
             grow();
             libraries.start(); // redis-py cannot follow ASK to a node that had no slots when it connected
             reshard();
-            shrink();
+            shrink(libraries);
             libraries.stop();
             counters.stop();
             keyCount += CountingClients.ALL_KEYS + libraries.keys();
@@ -145,9 +145,10 @@ class ClusterToolTest {
         step(words.toArray(String[]::new));
     }
 
-    private void shrink() throws IOException {
+    private void shrink(DefaultClients libraries) throws IOException {
         rebalance("--cluster-weight", id(newMaster) + "=0");
         assertEquals(0, Topology.of(first).slotsOf(newMaster).cardinality());
+        libraries.awaitNoCommandsTo(newMaster);
         for (var removed : List.of(newReplica, newMaster)) {
             step("del-node", first.address(), id(removed));
             assertEquals(1, Topology.of(removed).entries().size(), "it is like a new node");

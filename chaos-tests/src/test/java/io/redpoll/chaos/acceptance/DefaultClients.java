@@ -3,6 +3,7 @@ package io.redpoll.chaos.acceptance;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.lettuce.core.cluster.RedisClusterClient;
+import io.lettuce.core.cluster.SlotHash;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.proto.bytes.Slice;
@@ -45,6 +46,7 @@ final class DefaultClients implements AutoCloseable {
     private final List<CompletableFuture<Void>> threads = new ArrayList<>();
     private final Set<String> readyThreads = ConcurrentHashMap.newKeySet();
     private final List<Script> scripts = new ArrayList<>();
+    private final CompletableFuture<RedisClusterClient> lettuceClient = new CompletableFuture<>();
     private volatile boolean isOver;
 
     DefaultClients(ClusterServer entrance) {
@@ -98,6 +100,7 @@ final class DefaultClients implements AutoCloseable {
     private void lettuce() {
         var client = RedisClusterClient.create("redis://" + entrance.address());
         try (var connection = client.connect()) {
+            lettuceClient.complete(client);
             run("lettuce", connection.sync()::get, connection.sync()::set);
         } finally {
             client.shutdown(Duration.ZERO, PATIENCE);
@@ -116,6 +119,21 @@ final class DefaultClients implements AutoCloseable {
             }
             readyThreads.add(client);
         }
+    }
+
+    /// Waits until Lettuce sends no more commands to a node without slots, so that the node can leave the cluster.
+    /// Lettuce updates its slot map at most every five seconds. If the node has left by then, it closes the
+    /// connection, and a command that it is just sending fails. The other clients update their maps at the first
+    /// MOVED.
+    void awaitNoCommandsTo(ClusterServer node) {
+        var slots = keys("lettuce").stream().map(SlotHash::getSlot).toList();
+        var client = lettuceClient.resultNow();
+        Await.until(
+                "Lettuce knows that " + node + " has no slots",
+                PATIENCE,
+                () -> slots.stream()
+                        .map(client.getPartitions()::getPartitionBySlot)
+                        .allMatch(owner -> owner != null && owner.getUri().getPort() != node.port()));
     }
 
     /// The number of keys that the clients write.

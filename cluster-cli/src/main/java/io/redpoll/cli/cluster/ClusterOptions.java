@@ -5,9 +5,11 @@ import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.proto.net.PortOffsets;
 import io.redpoll.proto.rpc.ClusterMap;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -39,6 +41,11 @@ public final class ClusterOptions {
 
     public boolean isJson() {
         return isJson;
+    }
+
+    /// Shows the progress of a command, unless the output is JSON.
+    public Consumer<String> progress(Terminal terminal) {
+        return isJson ? _ -> {} : terminal::progress;
     }
 
     /// The same options with the credentials of another user.

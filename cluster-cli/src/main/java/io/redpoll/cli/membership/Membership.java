@@ -20,6 +20,7 @@ import io.redpoll.proto.rpc.Replicate;
 import io.redpoll.proto.rpc.Role;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Adds nodes to a cluster and removes them.
@@ -127,14 +128,19 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
         return status != null && (view.isMaster(id) ? status.getRole() == Role.LEADER : status.getLinkUp());
     }
 
-    /// Removes a node that has no slots, or whose shard has other nodes. A master hands over first.
+    /// Removes a node that has no slots, or whose shard has other nodes. A master hands over first, and clients
+    /// get time to notice that.
     ///
+    /// @param progress shows what the command is waiting for
     /// @return the reason why the node still has its data; null if it has deleted the data
     @Nullable
-    String remove(ClusterView view, NodeEntry leaving) {
+    String remove(ClusterView view, NodeEntry leaving, Consumer<String> progress) {
         var shard = view.shardOf(leaving.getId());
         if (shard != null && shard.getReplicasCount() > 0 && view.isMaster(leaving.getId())) {
             handOver(leaving);
+        }
+        if (!leaving.getFailing()) {
+            ClientDrain.await(NodeAddress.of(leaving), credentials, progress);
         }
         sentinels.require(
                 Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(leaving.getId())));

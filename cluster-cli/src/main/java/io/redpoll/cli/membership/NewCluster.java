@@ -82,11 +82,7 @@ public final class NewCluster {
         if (!knowSentinels) {
             newNodes.introduce(first, nodes.values().stream().skip(1).toList());
         }
-        return serving.await(sentinels::map, channels, text -> {
-            if (!options.isJson()) {
-                terminal.progress(text);
-            }
-        });
+        return serving.await(sentinels::map, channels, options.progress(terminal));
     }
 
     /// Asks every node for its identity, and refuses nodes that cannot be part of a new cluster.

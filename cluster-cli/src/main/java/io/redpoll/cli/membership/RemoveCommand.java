@@ -72,7 +72,9 @@ public final class RemoveCommand implements Callable<Integer> {
                 return 0;
             }
             var membership = new Membership(options.cluster().credentials(), channels, sentinels);
-            done(NodeAddress.of(leaving), membership.remove(view, leaving));
+            done(
+                    NodeAddress.of(leaving),
+                    membership.remove(view, leaving, options.cluster().progress(terminal)));
             return 0;
         }
     }

@@ -55,7 +55,7 @@ public final class ReplaceCommand implements Callable<Integer> {
             if (id.equals(leaving.getId())) {
                 throw new OperatorException(old + " and " + replacement + " are the same node");
             }
-            var notReset = membership.remove(sentinels.view(), leaving);
+            var notReset = membership.remove(sentinels.view(), leaving, options.progress(terminal));
             if (options.isJson()) {
                 Json.print(
                         terminal,

@@ -1,0 +1,54 @@
+package io.redpoll.cli.membership;
+
+import io.redpoll.cli.activity.Counters;
+import io.redpoll.cli.connection.Credentials;
+import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.RespClient;
+import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.cli.terminal.Pause;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/// Waits until clients have stopped sending commands to a node that has given up its slots.
+///
+/// A client learns from redirects that slots have moved, but may update its slot map only seconds later. If the node
+/// has left the cluster by then, Lettuce closes its connection to the node, and a command that it is just sending
+/// there fails.
+final class ClientDrain {
+    /// The clients count as gone if the node has not redirected any for this long.
+    private static final Duration QUIET = Duration.ofSeconds(2);
+
+    /// Some clients never update their slot map, so the wait ends after this many periods of [#QUIET].
+    private static final int PERIODS_MAX = 15;
+
+    private ClientDrain() {}
+
+    /// Returns at once if the node has never redirected a client, or if it cannot be asked.
+    static void await(NodeAddress address, Credentials credentials, Consumer<String> progress) {
+        var before = List.<String>of();
+        for (int period = 0; period < PERIODS_MAX; period++) {
+            var now = redirects(address, credentials);
+            if (now.isEmpty() || now.equals(before)) {
+                return;
+            }
+            progress.accept("Waiting until clients no longer use " + address);
+            before = now;
+            Pause.of(QUIET);
+        }
+    }
+
+    /// The node's counts of MOVED and ASK replies, as text; empty if there are none.
+    private static List<String> redirects(NodeAddress address, Credentials credentials) {
+        try (var node = new RespClient(address, credentials)) {
+            var errors = Counters.info(node, "errorstats");
+            return Stream.of("errorstat_MOVED", "errorstat_ASK")
+                    .filter(errors::containsKey)
+                    .map(errors::get)
+                    .toList();
+        } catch (OperatorException down) {
+            return List.of();
+        }
+    }
+}
