@@ -51,6 +51,9 @@ import picocli.CommandLine.Parameters;
 public final class ImportCommand implements Callable<Integer> {
     private static final String COMPLETE = "The target has everything. Connect the clients to it now.";
 
+    /// The target has caught up if it lags by less than this. It applies that much in a few hundredths of a second.
+    private static final long CAUGHT_UP_BYTES_MAX = 1 << 20;
+
     private final Terminal terminal;
     private final SkippedData leftOut = new SkippedData();
     private final AtomicLong keys = new AtomicLong();
@@ -100,6 +103,7 @@ public final class ImportCommand implements Callable<Integer> {
     private Credentials credentials = new Credentials();
 
     private @Nullable SnapshotComparison comparison;
+    private boolean hasCaughtUp;
 
     public ImportCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -322,7 +326,7 @@ public final class ImportCommand implements Callable<Integer> {
                 }
             }
         });
-        say("The copy is complete and follows the source. Stop the writes of the source's clients, then press Enter.");
+        say("The copy is complete and follows the source.");
         try (var tasks = new Tasks<Boolean>()) {
             for (var source : imports) {
                 tasks.begin(() -> {
@@ -330,10 +334,18 @@ public final class ImportCommand implements Callable<Integer> {
                     return true;
                 });
             }
-            tasks.await(() -> progress("%s bytes of commands behind the source"
-                    .formatted(Terminal.figure(
-                            imports.stream().mapToLong(SourceImport::behind).sum()))));
+            tasks.await(() -> showLag(imports, isOver.get()));
         }
+    }
+
+    /// Asks for the cutover only after the writes from the time of the copy are applied, so that it is short.
+    private void showLag(List<SourceImport> imports, boolean isOver) {
+        long bytes = imports.stream().mapToLong(SourceImport::behind).sum();
+        if (!hasCaughtUp && !isOver && bytes <= CAUGHT_UP_BYTES_MAX) {
+            hasCaughtUp = true;
+            say("The target has caught up. Stop the writes of the source's clients, then press Enter.");
+        }
+        progress("%s bytes of commands behind the source".formatted(Terminal.figure(bytes)));
     }
 
     private void say(String line) {
