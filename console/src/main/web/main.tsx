@@ -2,7 +2,7 @@ import "@picocss/pico/css/pico.min.css";
 import "uplot/dist/uPlot.min.css";
 import "./style.css";
 import { render } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { currentUser, follow, post, type User } from "./api";
 import type { Cluster } from "./cluster";
 import { Login } from "./login";
@@ -85,7 +85,7 @@ function Console(props: { user: User; onLogout: () => void; onExpiry: () => void
     const timer = setInterval(() => setLate(Date.now() - newsAt.current > SILENT_MS), 1000);
     return () => clearInterval(timer);
   }, []);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const onChange = () => setPage(pageOfAddress());
     addEventListener("hashchange", onChange);
     return () => removeEventListener("hashchange", onChange);

@@ -18,12 +18,14 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the keys that use the most memory or expire first, with SCAN and one command for every key. Asks a replica of
-/// each shard if there is one, so that the clients of the masters are not affected.
+/// each shard if there is one, so that the clients of the masters are not affected. It pauses after each batch for as
+/// long as the batch took, which leaves the node at least half of its time.
 public final class KeyScan {
     /// Number of keys that one SCAN returns. The node runs the commands for these keys in groups, and serves its other
     /// clients in between.
@@ -118,6 +120,7 @@ public final class KeyScan {
             resp.call(List.of("READONLY"));
             var cursor = "0".getBytes(US_ASCII);
             do {
+                long beganNs = System.nanoTime();
                 var reply = resp.callBytes(
                         TIMEOUT_MS, List.of(word("SCAN"), cursor, word("COUNT"), BATCH.getBytes(US_ASCII)));
                 if (!(reply instanceof List<?> parts
@@ -127,6 +130,7 @@ public final class KeyScan {
                 }
                 measure(resp, keys.stream().map(key -> (byte[]) key).toList());
                 cursor = next;
+                LockSupport.parkNanos(System.nanoTime() - beganNs);
             } while (!new String(cursor, US_ASCII).equals("0") && !Thread.interrupted());
             return true;
         } catch (NoAnswerException e) {
