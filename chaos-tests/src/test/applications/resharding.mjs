@@ -5,7 +5,10 @@ import { Cluster } from 'ioredis';
 
 const [host, port, ...keys] = process.argv.slice(2);
 const client = new Cluster([{ host, port: Number(port) }]);
-client.on('error', (error) => { throw error; });
+// ioredis tries again if its first CLUSTER SLOTS takes more than a second. Any later error ends the program.
+let hasConnected = false;
+client.once('ready', () => { hasConnected = true; });
+client.on('error', (error) => { if (hasConnected) throw error; });
 let isOver = false;
 process.on('SIGTERM', () => { isOver = true; });
 

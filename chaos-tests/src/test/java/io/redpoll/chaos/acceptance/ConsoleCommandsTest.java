@@ -57,6 +57,7 @@ class ConsoleCommandsTest {
     @Test
     void commandsAreCompletedRoutedAndConfirmed(ClusterUnderTest cluster) throws IOException {
         open(cluster);
+        awaitText("The cluster is healthy");
         control("Command line").click();
         type("command", "getra");
         control("GETRANGE");
@@ -98,6 +99,7 @@ class ConsoleCommandsTest {
     @Test
     void theMonitorShowsASampleOfTheCommands(ClusterUnderTest cluster) throws IOException {
         open(cluster);
+        awaitText("The cluster is healthy");
         control("Monitor").click();
         choose("1 minute");
         control("Watch commands").click();
@@ -142,6 +144,7 @@ class ConsoleCommandsTest {
         ask(cluster, "SADD", "edit:set", "old");
         ask(cluster, "ZADD", "edit:zset", "1.5", "member");
         open(cluster);
+        awaitText("The cluster is healthy");
         control("Data").click();
 
         show("edit:hash");

@@ -46,6 +46,7 @@ class ConsoleOperationsTest {
     @BeforeAll
     static void startCluster() throws IOException {
         cluster = new LocalProcesses("console", 1, "--cluster-slot-stats-enabled", "yes");
+        cluster.tolerateStalls();
         cluster.start();
         first = cluster.masters().getFirst();
     }
@@ -129,6 +130,7 @@ class ConsoleOperationsTest {
             assertEquals(1L, wire.ask("WAIT", "1", "0")); // the console examines the replica
         }
         open(cluster, "--sentinels", cluster.sentinels().getFirst().address());
+        awaitText("The cluster is healthy");
         control("Top keys").click();
         control("Find expiring keys").click();
         Await.until(

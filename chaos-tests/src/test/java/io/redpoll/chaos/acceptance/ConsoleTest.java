@@ -104,6 +104,7 @@ class ConsoleTest {
         set(cluster, HOSTILE, HOSTILE + "</textarea><script>document.title='hacked'</script>");
         set(cluster, "<b>\"'&lt;\0", "binary");
         open(cluster);
+        awaitText("The cluster is healthy");
         control("Data").click();
         awaitText("Keys that begin with");
         search("<b>");
@@ -120,6 +121,7 @@ class ConsoleTest {
     void aValueIsChangedAfterAQuestion(ClusterUnderTest cluster) throws IOException {
         set(cluster, "greeting", "hello");
         open(cluster);
+        awaitText("The cluster is healthy");
         control("Data").click();
         awaitText("Keys that begin with");
         search("greeting");

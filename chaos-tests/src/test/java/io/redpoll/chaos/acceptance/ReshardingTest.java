@@ -25,6 +25,7 @@ class ReshardingTest {
     void clientsGoOnWhileClusterCliChangesTheCluster() throws Exception {
         try (var cluster = new LocalProcesses("resharding", 2)) {
             try {
+                cluster.tolerateStalls();
                 cluster.start();
                 var entrance = cluster.nodes().getFirst();
                 int written;

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +80,15 @@ public final class LocalProcesses implements ClusterUnderTest {
             file.force(true); // so that it survives a power failure of its disk
         }
         return List.of(Programs.sentinel(), configuration.toString());
+    }
+
+    /// Prevents failovers of masters that are merely slow, for tests that need the roles to stay. Call it before the
+    /// start.
+    public void tolerateStalls() throws IOException {
+        for (var sentinel : sentinels()) {
+            var configuration = servers.home(sentinel).resolve("sentinel.conf");
+            Files.writeString(configuration, "sentinel down-after-milliseconds * 60000\n", StandardOpenOption.APPEND);
+        }
     }
 
     private static String addresses(List<ClusterServer> members, String separator) {

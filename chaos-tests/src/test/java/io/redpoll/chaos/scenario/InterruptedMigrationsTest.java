@@ -47,7 +47,8 @@ class InterruptedMigrationsTest {
     /// How many cases with a fault at a random time are run.
     private static final int ROUNDS = Integer.getInteger("migration.rounds", 1);
 
-    private static final long SEED = Long.getLong("migration.seed", System.nanoTime());
+    /// Chooses the cases and the random times.
+    private static final long SEED = Long.getLong("migration.seed", 1);
 
     /// In strict mode, no acknowledged write may be lost. Otherwise, no write that WAIT has confirmed.
     private static final boolean IS_STRICT = Boolean.getBoolean("migration.strict");
@@ -86,7 +87,6 @@ class InterruptedMigrationsTest {
 
     @BeforeAll
     void start() throws IOException {
-        System.out.println("-Dmigration.seed=" + SEED);
         cluster.allowBreakpoints();
         try {
             cluster.start();

@@ -8,6 +8,8 @@ import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.ShardGrpc;
+import io.redpoll.proto.rpc.StatusRequest;
+import io.redpoll.testing.Await;
 
 /// Calls of a sentinel to a node, for tests that take the role of the sentinels.
 final class ShardCalls {
@@ -29,11 +31,21 @@ final class ShardCalls {
                 .setPosition(promised.getPosition())
                 .setMap(map);
         assertTrue(shard.lead(request.build()).getLeading());
+        awaitInUse(node, map);
     }
 
     /// Returns when the node uses the map.
     static void use(ManagedChannel node, ClusterMap map) {
         var request = LeadRequest.newBuilder().setMap(map).build();
         assertFalse(ShardGrpc.newBlockingStub(node).lead(request).getLeading());
+        awaitInUse(node, map);
+    }
+
+    /// A node with a slow disk answers before it has applied the map.
+    private static void awaitInUse(ManagedChannel node, ClusterMap map) {
+        var request = StatusRequest.newBuilder().setWithMap(true).build();
+        Await.until(
+                "the node uses the map",
+                () -> ShardGrpc.newBlockingStub(node).status(request).getMap().getVersion() >= map.getVersion());
     }
 }

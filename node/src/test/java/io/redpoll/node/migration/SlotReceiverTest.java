@@ -99,7 +99,6 @@ class SlotReceiverTest {
 
             var answers = new LinkedBlockingQueue<SlotsReceived>();
             begin(cluster, channel, answers).onNext(commands("RPUSH {k} new"));
-            cluster.awaitMap();
             assertEquals("+OK", cluster.atTarget.ask("CLIENT UNPAUSE"));
             assertEquals("", refusal(answers));
             assertEquals("+OK", cluster.atTarget.ask("ASKING"));
@@ -135,6 +134,7 @@ class SlotReceiverTest {
             TwoMasterCluster cluster, ManagedChannel channel, BlockingQueue<SlotsReceived> answers) {
         var source = SlotReceiverGrpc.newStub(channel).receive(into(answers));
         var map = cluster.beginTransfer(SLOT);
+        cluster.awaitMap();
         source.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(map.getVersion()).build());
         return source;
