@@ -66,7 +66,8 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         this.events = events;
         this.newcomers = new NewNodeCheck(channels);
         this.leavers = new LeavingReplicaCheck(
-                node -> channels.shard(node, STATUS_MS_MAX).status(StatusRequest.getDefaultInstance()));
+                node -> channels.shard(node, STATUS_MS_MAX).status(StatusRequest.getDefaultInstance()),
+                (master, request) -> channels.shard(master, STATUS_MS_MAX).agree(request));
         this.unknown = new UnknownNodes(group, newcomers, events);
         group.listen(unknown);
         group.listen((before, after, entry) -> {
@@ -175,6 +176,14 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
     /// The same as the gRPC call, for callers in this process.
     public ProposalReply propose(Proposal proposal) throws IOException {
+        var reply = checkAndCommit(proposal);
+        if (!reply.getAccepted()) {
+            leavers.cancel(proposal, reply.getMap());
+        }
+        return reply;
+    }
+
+    private ProposalReply checkAndCommit(Proposal proposal) throws IOException {
         var objection = newcomers
                 .objection(proposal)
                 .or(() -> leavers.objection(proposal, group.state().map()));

@@ -14,12 +14,18 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Stores in the group's state, for each shard, on how many replicas every acknowledged write is held
 /// (`replication-mode strict`). [Election] needs this number, so in strict mode a master sends no reply before the
 /// group has confirmed the number.
 final class StrictReplicaCounts {
     private static final int ANSWER_MS_MAX = 1_000;
+
+    /// How often a master is told the nodes of its shard again. It ignores a replica that is about to be removed, and
+    /// the sentinel that removes it may fail before it has finished.
+    private static final long REPEAT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final ControlGroup group;
     private final RpcChannels channels;
@@ -50,7 +56,13 @@ final class StrictReplicaCounts {
         return Diagnosis.leadsSince(status) >= shard.epoch()
                 && (status.getStrictWaiting()
                         || status.getStrictReplicas() != shard.strictReplicas()
-                        || (shard.strictReplicas() > 0 && !shard.nodeIds().equals(toldNodes.get(shard.name()))));
+                        || (shard.strictReplicas() > 0 && mustTellNodes(shard, lastNs)));
+    }
+
+    private boolean mustTellNodes(Shard shard, @Nullable Long lastNs) {
+        return lastNs == null
+                || clock.nowNs() - lastNs > REPEAT_NS
+                || !shard.nodeIds().equals(toldNodes.get(shard.name()));
     }
 
     /// Asks the master for its number of strict replicas, and commits that number in the group. Blocks until both

@@ -12,6 +12,7 @@ import io.redpoll.proto.rpc.Replicate;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.proto.rpc.StatusReply;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -32,13 +33,18 @@ class LeavingReplicaCheckTest {
             .addShards(ShardEntry.newBuilder().setName("shard-2").setMaster("d"))
             .build();
 
-    private static final LeavingReplicaCheck CHECK = new LeavingReplicaCheck(node -> switch (node.getId()) {
-        case "silent" -> throw Status.UNAVAILABLE.asRuntimeException();
-        case "copying" -> status(false, 7, 1000);
-        case "behind" -> status(true, 7, 999);
-        case "behind epoch" -> status(true, 6, 1000);
-        default -> status(true, 7, 1000);
-    });
+    private static final LeavingReplicaCheck CHECK =
+            new LeavingReplicaCheck(LeavingReplicaCheckTest::status, (_, _) -> {});
+
+    private static StatusReply status(NodeEntry node) {
+        return switch (node.getId()) {
+            case "silent" -> throw Status.UNAVAILABLE.asRuntimeException();
+            case "copying" -> status(false, 7, 1000);
+            case "behind" -> status(true, 7, 999);
+            case "behind epoch" -> status(true, 6, 1000);
+            default -> status(true, 7, 1000);
+        };
+    }
 
     private static StatusReply status(boolean isLinkUp, long epoch, long offset) {
         return StatusReply.newBuilder()
@@ -124,8 +130,30 @@ class LeavingReplicaCheckTest {
     @Test
     void aReplicaThatReceivesTheLastWriteMeanwhileIsAskedAgain() {
         var offsets = List.of(1000L, 999L, 1000L).iterator();
-        var check = new LeavingReplicaCheck(node -> status(true, 7, offsets.next()));
+        var check = new LeavingReplicaCheck(node -> status(true, 7, offsets.next()), (_, _) -> {});
         assertEquals(Optional.empty(), check.objection(forget("connected"), strict(1, "connected", "connected2")));
+    }
+
+    /// Otherwise the master could acknowledge a write after the check that only the leaving replica has.
+    @Test
+    void theMasterIgnoresTheLeavingReplicaFromBeforeTheCheckUntilARefusal() {
+        var calls = new ArrayList<String>();
+        var check = new LeavingReplicaCheck(
+                node -> {
+                    calls.add("status of " + node.getId());
+                    return status(node);
+                },
+                (master, request) -> calls.add(master.getId() + " counts " + request.getNodesList()));
+        var map = strict(1, "leaving", "other");
+        assertEquals(Optional.empty(), check.objection(forget("leaving"), map));
+        check.cancel(forget("leaving"), map);
+        assertEquals(
+                List.of(
+                        "master counts [master, other]",
+                        "status of master",
+                        "status of other",
+                        "master counts [master, leaving, other]"),
+                calls);
     }
 
     private static ClusterMap strict(int strictReplicas, String... replicas) {
