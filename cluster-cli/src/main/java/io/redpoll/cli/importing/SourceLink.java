@@ -175,7 +175,7 @@ final class SourceLink implements AutoCloseable {
         closeClient();
         var made = new RespClient(master, credentials);
         client = made;
-        var agreed = made.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
+        var agreed = made.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "early-offset"));
         if (!"OK".equals(agreed)) {
             throw new IOException("REPLCONF was refused: " + agreed);
         }

@@ -7,6 +7,7 @@ public final class ReplicaIntroduction {
     private volatile int port;
     private volatile String host = "";
     private volatile boolean learnsIds;
+    private volatile boolean wantsOffsetEarly;
     private volatile boolean isValkey9;
     private volatile boolean onlyFile;
     private volatile boolean leavesOutKeys;
@@ -35,8 +36,19 @@ public final class ReplicaIntroduction {
         return learnsIds;
     }
 
-    public void learnsIds(boolean does) {
-        learnsIds = does;
+    /// `capa early-offset`, which only Redpoll knows: whether it wants the reply FULLRESYNC at the moment of the
+    /// snapshot instead of when the file is complete. It is then disconnected if the snapshot must be repeated.
+    public boolean wantsOffsetEarly() {
+        return wantsOffsetEarly;
+    }
+
+    /// Notes a capability of `REPLCONF capa`. Unknown ones are ignored, as in Redis.
+    public void capability(String name) {
+        if (name.equalsIgnoreCase("psync2")) {
+            learnsIds = true;
+        } else if (name.equalsIgnoreCase("early-offset")) {
+            wantsOffsetEarly = true;
+        }
     }
 
     /// `version`: whether it is a Valkey of version 9 or later, whose RDB format is not Redis's.

@@ -49,6 +49,9 @@ final class RespReplica implements Replica {
     @GuardedBy("this")
     private long underWay;
 
+    /// The place that FULLRESYNC has announced; null before that. Used only by [#thread].
+    private CommandStream.@Nullable Place announced;
+
     // Used only by the timer's thread.
     private long slowSinceNs;
 
@@ -155,21 +158,17 @@ final class RespReplica implements Replica {
         }
         var contents = new Saver.Contents(!introduction.leavesOutKeys(), !introduction.leavesOutFunctions(), version);
         boolean needsStream = speaksPsync || !introduction.wantsOnlyFile();
-        var written = home.saver().write(contents, needsStream ? this::join : () -> {}, () -> ended != null);
+        var written = home.saver().write(contents, needsStream ? this::join : () -> {}, this::betweenPieces);
         if (written == null) {
             end("the data could not be written: the log says why");
             return false;
         }
         try (var file = written) {
-            var stream = needsStream ? awaitPlace() : "";
-            if (stream == null) {
+            if (needsStream && !awaitPlace()) {
                 return false;
             }
             synchronized (this) {
                 stage = Stage.SEND_BULK;
-                if (speaksPsync) {
-                    push("+FULLRESYNC " + stream + "\r\n");
-                }
                 push("$" + file.size() + "\r\n");
             }
             if (!send(file)) {
@@ -195,18 +194,42 @@ final class RespReplica implements Replica {
         home.join(this);
     }
 
-    /// Waits for the id of the stream and the offset of the snapshot, in Redis's format; null if the replica has
-    /// disconnected.
-    private @Nullable String awaitPlace() {
-        while (ended == null) {
-            var begun = place;
-            var stream = home.stream();
-            if (begun != null && stream != null) {
-                return stream.id() + " " + begun.offset();
-            }
+    /// Called periodically while the snapshot is written.
+    ///
+    /// @return whether the replica has disconnected
+    private boolean betweenPieces() {
+        if (introduction.wantsOffsetEarly()) {
+            announcePlace();
+        }
+        return ended != null;
+    }
+
+    /// Waits until the offset of the snapshot is announced; returns false if the replica has disconnected.
+    private boolean awaitPlace() {
+        while (ended == null && !announcePlace()) {
             home.time().parkNs(this, PATIENCE_NS);
         }
-        return null;
+        return ended == null;
+    }
+
+    /// Sends FULLRESYNC with the id of the stream and the offset of the snapshot, unless that was done already.
+    ///
+    /// @return false if they are not known yet
+    private boolean announcePlace() {
+        var begun = place;
+        var stream = home.stream();
+        if (begun == null || stream == null) {
+            return false;
+        }
+        if (announced == null && speaksPsync) {
+            synchronized (this) {
+                push("+FULLRESYNC " + stream.id() + " " + begun.offset() + "\r\n");
+            }
+        } else if (announced != null && announced != begun) {
+            end("the snapshot had to be repeated, because the databases were emptied or swapped");
+        }
+        announced = begun;
+        return true;
     }
 
     private boolean send(FileChannel file) throws IOException {

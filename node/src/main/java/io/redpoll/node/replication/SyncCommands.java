@@ -96,7 +96,7 @@ public final class SyncCommands implements Family {
             switch (call.at(i).toString().toLowerCase(Locale.ROOT)) {
                 case "listening-port" -> introduction.port((int) call.longAt(i + 1));
                 case "ip-address" -> introduction.host(host(value));
-                case "capa" -> introduction.learnsIds(introduction.learnsIds() || value.is("psync2"));
+                case "capa" -> introduction.capability(value.toString());
                 case "rdb-only" -> introduction.wantsOnlyFile(zeroOrOne(call, i + 1));
                 case "rdb-filter-only" -> filter(introduction, value.toString());
                 case "version" -> introduction.isValkey9(isValkey9(value));

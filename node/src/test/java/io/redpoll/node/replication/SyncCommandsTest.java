@@ -242,6 +242,23 @@ class SyncCommandsTest {
     }
 
     @Test
+    void anEarlyOffsetIsSentOnceAndCanBeResumedFrom() throws IOException {
+        var node = node("--enable-debug-command", "local");
+        var peer = peer(node);
+        assertEquals("+OK", peer.ask("DEBUG POPULATE 100000"));
+        var follower = follower(node);
+        assertEquals("+OK", follower.ask("REPLCONF capa early-offset"));
+        assertEquals("+FULLRESYNC", follower.psync("?", -1));
+        peer.ask("SET a 1");
+        expect(follower, "SELECT 0", "SET a 1");
+
+        var again = follower(node);
+        assertEquals("+CONTINUE", again.psync(follower.id, follower.offset + 1));
+        peer.ask("SET b 2");
+        expect(again, "SET b 2");
+    }
+
+    @Test
     void allReplicasCountTheSameBytes() throws IOException {
         var node = node();
         var peer = peer(node);
