@@ -67,7 +67,7 @@ public final class DebugCommands implements Family {
     /// Replies as Redis does for each subcommand (debug.c). Subcommands that would crash the process, or that need
     /// Redis's allocator, are refused.
     void debug(Call call) {
-        if (!allowed.get().serve(isLocal(call.session().connection().remoteAddress()))) {
+        if (!allowed.get().serve(isLocal(call.session().ofClient().connection().remoteAddress()))) {
             throw DEBUG_NOT_ALLOWED;
         }
         var word = call.at(1).toString().toLowerCase(Locale.ROOT);
@@ -82,7 +82,7 @@ public final class DebugCommands implements Family {
     }
 
     private static boolean isLocal(String address) {
-        return address.startsWith("127.") || address.startsWith("[::1]") || address.startsWith("/");
+        return address.startsWith("127.") || address.startsWith("[0:0:0:0:0:0:0:1]") || address.startsWith("/");
     }
 
     private boolean withoutArgument(String word, Call call) {
