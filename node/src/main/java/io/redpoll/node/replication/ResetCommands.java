@@ -128,8 +128,9 @@ public final class ResetCommands implements Family {
                 link, Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(slots.self())));
     }
 
+    /// Retries, because this node may just be connecting to another sentinel if other nodes are reset, too.
     private static @Nullable String propose(ControlLink link, Proposal.Builder proposal) {
-        var reply = link.propose(proposal.build()).join();
+        var reply = link.proposeAndWait(proposal.build());
         return reply.getAccepted() ? null : reply.getReason();
     }
 }
