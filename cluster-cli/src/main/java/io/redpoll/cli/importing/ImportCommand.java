@@ -51,7 +51,8 @@ import picocli.CommandLine.Parameters;
 public final class ImportCommand implements Callable<Integer> {
     private static final String COMPLETE = "The target has everything. Connect the clients to it now.";
 
-    /// The target has caught up if it lags by less than this. It applies that much in a few hundredths of a second.
+    /// The target has caught up if it lags behind each master by less than this. It applies that much in a few
+    /// hundredths of a second.
     private static final long CAUGHT_UP_BYTES_MAX = 1 << 20;
 
     private final Terminal terminal;
@@ -278,7 +279,7 @@ public final class ImportCommand implements Callable<Integer> {
                 for (var server : servers) {
                     var link = new SourceLink(server, credentials, own(directory));
                     links.add(link);
-                    link.requestSnapshot();
+                    link.beginSnapshot();
                 }
             } catch (OperatorException e) {
                 close();
@@ -340,12 +341,12 @@ public final class ImportCommand implements Callable<Integer> {
 
     /// Asks for the cutover only after the writes from the time of the copy are applied, so that it is short.
     private void showLag(List<SourceImport> imports, boolean isOver) {
-        long bytes = imports.stream().mapToLong(SourceImport::behind).sum();
-        if (!hasCaughtUp && !isOver && bytes <= CAUGHT_UP_BYTES_MAX) {
+        var lags = imports.stream().mapToLong(SourceImport::behind).summaryStatistics();
+        if (!hasCaughtUp && !isOver && lags.getMax() <= CAUGHT_UP_BYTES_MAX) {
             hasCaughtUp = true;
             say("The target has caught up. Stop the writes of the source's clients, then press Enter.");
         }
-        progress("%s bytes of commands behind the source".formatted(Terminal.figure(bytes)));
+        progress("%s bytes of commands behind the source".formatted(Terminal.figure(lags.getSum())));
     }
 
     private void say(String line) {

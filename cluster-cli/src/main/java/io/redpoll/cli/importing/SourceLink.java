@@ -54,6 +54,7 @@ final class SourceLink implements AutoCloseable {
     private InputStream in = InputStream.nullInputStream();
     private String history = "?";
     private boolean isHistoryLost;
+    private boolean wantsOffsetEarly;
     private long begin;
 
     /// @param directory the directory for the received data; may be removed after [#close()]
@@ -100,6 +101,13 @@ final class SourceLink implements AutoCloseable {
         } catch (IOException e) {
             throw failed(e);
         }
+    }
+
+    /// Like [#requestSnapshot()], but returns before a Redpoll node has written the file. In exchange, the transfer
+    /// fails if a database is emptied meanwhile.
+    void beginSnapshot() {
+        wantsOffsetEarly = true;
+        requestSnapshot();
     }
 
     /// Receives the requested RDB file.
@@ -175,9 +183,12 @@ final class SourceLink implements AutoCloseable {
         closeClient();
         var made = new RespClient(master, credentials);
         client = made;
-        var agreed = made.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "early-offset"));
+        var agreed = made.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
         if (!"OK".equals(agreed)) {
             throw new IOException("REPLCONF was refused: " + agreed);
+        }
+        if (wantsOffsetEarly) {
+            made.call(List.of("REPLCONF", "capa", "early-offset"));
         }
         made.call(List.of("REPLCONF", "version", VALKEY_VERSION)); // Redis refuses this option
         var open = made.handOver(List.of("PSYNC", history, Long.toString(from)));

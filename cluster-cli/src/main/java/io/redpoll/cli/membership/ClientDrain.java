@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/// Waits until clients have stopped sending commands to a node that has given up its slots.
+/// Waits until clients have stopped sending commands to a node that no longer has slots.
 ///
 /// A client learns from redirects that slots have moved, but may update its slot map only seconds later. If the node
 /// has left the cluster by then, Lettuce closes its connection to the node, and a command that it is just sending
@@ -25,21 +25,25 @@ final class ClientDrain {
 
     private ClientDrain() {}
 
-    /// Returns at once if the node has never redirected a client, or if it cannot be asked.
-    static void await(NodeAddress address, Credentials credentials, Consumer<String> progress) {
-        var before = List.<String>of();
+    /// @param wasMaster whether the node may have served slots until now. Otherwise, this method returns at once if the
+    ///     node has never redirected a client
+    static void await(NodeAddress address, boolean wasMaster, Credentials credentials, Consumer<String> progress) {
+        var before = redirects(address, credentials);
+        if (before.isEmpty() && !wasMaster) {
+            return;
+        }
+        progress.accept("Waiting until clients no longer use " + address);
         for (int period = 0; period < PERIODS_MAX; period++) {
+            Pause.of(QUIET);
             var now = redirects(address, credentials);
             if (now.isEmpty() || now.equals(before)) {
                 return;
             }
-            progress.accept("Waiting until clients no longer use " + address);
             before = now;
-            Pause.of(QUIET);
         }
     }
 
-    /// The node's counts of MOVED and ASK replies, as text; empty if there are none.
+    /// The node's counts of MOVED and ASK replies, as text; empty if there are none, or if the node cannot be asked.
     private static List<String> redirects(NodeAddress address, Credentials credentials) {
         try (var node = new RespClient(address, credentials)) {
             var errors = Counters.info(node, "errorstats");

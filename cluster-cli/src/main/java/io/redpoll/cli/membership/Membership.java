@@ -140,7 +140,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
             handOver(leaving);
         }
         if (!leaving.getFailing()) {
-            ClientDrain.await(NodeAddress.of(leaving), credentials, progress);
+            ClientDrain.await(NodeAddress.of(leaving), view.isMaster(leaving.getId()), credentials, progress);
         }
         sentinels.require(
                 Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(leaving.getId())));

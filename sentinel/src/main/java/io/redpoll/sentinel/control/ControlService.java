@@ -176,6 +176,10 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
     /// The same as the gRPC call, for callers in this process.
     public ProposalReply propose(Proposal proposal) throws IOException {
+        if (group.leader().isEmpty()
+                && LeavingReplicaCheck.affectsWrites(proposal, group.state().map())) {
+            throw new IOException("the sentinels have no leader");
+        }
         var reply = checkAndCommit(proposal);
         if (!reply.getAccepted()) {
             leavers.cancel(proposal, reply.getMap());

@@ -49,9 +49,16 @@ final class LeavingReplicaCheck {
 
     /// Lets the master count the replica again. If the master does not answer, the sentinels' leader tells it later.
     void cancel(Proposal proposal, ClusterMap map) {
-        shardOfLeaving(proposal, map)
-                .filter(shard -> shard.getStrictReplicas() > 0)
-                .ifPresent(shard -> countOnly(shard.getReplicasList(), shard, map));
+        strictShardOfLeaving(proposal, map).ifPresent(shard -> countOnly(shard.getReplicasList(), shard, map));
+    }
+
+    /// Whether the check makes a master ignore a replica, which may stop its writes until the proposal is decided.
+    static boolean affectsWrites(Proposal proposal, ClusterMap map) {
+        return strictShardOfLeaving(proposal, map).isPresent();
+    }
+
+    private static Optional<ShardEntry> strictShardOfLeaving(Proposal proposal, ClusterMap map) {
+        return shardOfLeaving(proposal, map).filter(shard -> shard.getStrictReplicas() > 0);
     }
 
     private static String leaving(Proposal proposal) {

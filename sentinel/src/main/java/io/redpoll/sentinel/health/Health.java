@@ -272,9 +272,11 @@ public final class Health implements AutoCloseable {
         return opinions.crashed();
     }
 
-    /// Whether the process of a master has ended, and a quorum considers that master down.
+    /// Whether the process of a master has ended in the last few seconds, and a quorum considers that master down.
     public boolean hasCrashedMaster() {
-        return nodes.values().stream().anyMatch(node -> node.isMaster() && node.objectivelyDown && node.hasCrashed());
+        return nodes.values().stream()
+                .filter(node -> node.isMaster() && node.objectivelyDown && node.hasCrashed())
+                .anyMatch(node -> clock.nowNs() - node.downSinceNs < LATER_NS);
     }
 
     /// The nodes that are down, for requests of other sentinels.
