@@ -222,10 +222,11 @@ class HealthTest {
         msUntil(health::hasCrashedMaster);
         assertEquals(List.of(), health.crashedSentinels());
         network.kill("other");
-        health.tick();
         long beganNs = nowNs;
+        long pauseNs = health.tick();
         while (health.crashedSentinels().isEmpty() && nowNs - beganNs < 1_000 * MS) {
-            nowNs += health.tick();
+            nowNs += pauseNs;
+            pauseNs = health.tick();
         }
         assertTrue(nowNs - beganNs <= 100 * MS, (nowNs - beganNs) / MS + " ms");
         assertEquals(List.of(OTHER), health.crashedSentinels());
