@@ -311,9 +311,7 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     private void progress(String text) {
-        if (!options.isJson()) {
-            terminal.progress(text);
-        }
+        options.progress(terminal).accept(text);
     }
 
     private void done(BackupManifest manifest, Path directory, List<Path> removed) {

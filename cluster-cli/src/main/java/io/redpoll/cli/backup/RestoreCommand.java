@@ -122,9 +122,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
 
     private void progress(String text) {
-        if (!creation.options().isJson()) {
-            terminal.progress(text);
-        }
+        creation.options().progress(terminal).accept(text);
     }
 
     private void done(ClusterView cluster, BackupManifest manifest, long milliseconds) {

@@ -22,9 +22,7 @@ final class AttachmentReport {
     }
 
     void progress(String text) {
-        if (!options.isJson()) {
-            terminal.progress(text);
-        }
+        options.progress(terminal).accept(text);
     }
 
     void row(NodeAddress sentinel, String result) {
