@@ -226,12 +226,11 @@ public final class TopologyCommands implements Family {
             if (failure != null) {
                 return failure;
             }
-            var reply = control.proposeAndWait(Proposal.newBuilder()
+            return propose(Proposal.newBuilder()
                     .setReplicate(Replicate.newBuilder()
                             .setNodeId(state.slots().self())
                             .setMasterId(id))
                     .build());
-            return reply.getAccepted() ? null : reply.getReason();
         }));
     }
 
@@ -260,9 +259,9 @@ public final class TopologyCommands implements Family {
                 handOverEmptyShard(id)
                         .thenCompose(refusal -> refusal != null
                                 ? CompletableFuture.completedFuture(refusal)
-                                : propose(Proposal.newBuilder()
+                                : wait(() -> propose(Proposal.newBuilder()
                                         .setForget(ForgetNode.newBuilder().setNodeId(id))
-                                        .build()))
+                                        .build())))
                         .thenApply(refusal -> state.slots().node(id) == null ? null : refusal));
     }
 
@@ -336,7 +335,11 @@ public final class TopologyCommands implements Family {
         }
     }
 
-    private CompletableFuture<@Nullable String> propose(Proposal proposal) {
-        return control.propose(proposal).thenApply(reply -> reply.getAccepted() ? null : reply.getReason());
+    /// Blocks until the sentinels have answered.
+    ///
+    /// @return null on success, otherwise the reason for the refusal
+    private @Nullable String propose(Proposal proposal) {
+        var reply = control.proposeAndWait(proposal);
+        return reply.getAccepted() ? null : reply.getReason();
     }
 }

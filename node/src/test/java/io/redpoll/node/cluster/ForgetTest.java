@@ -3,6 +3,7 @@ package io.redpoll.node.cluster;
 import static io.redpoll.proto.cluster.SlotRanges.range;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.grpc.Status;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.bus.FakeControl;
@@ -18,6 +19,7 @@ import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +37,9 @@ class ForgetTest {
     /// The requests that the sentinels have received.
     private final List<String> asked = new CopyOnWriteArrayList<>();
 
+    /// Whether the sentinel fails once, as it does while the sentinels elect their leader.
+    private final AtomicBoolean failsOnce = new AtomicBoolean();
+
     ForgetTest() throws IOException {}
 
     @AfterEach
@@ -50,6 +55,9 @@ class ForgetTest {
             return HandOverReply.newBuilder().setDone(true).build();
         });
         control.onProposal(proposal -> {
+            if (failsOnce.getAndSet(false)) {
+                throw Status.UNAVAILABLE.asRuntimeException();
+            }
             asked.add("forget " + proposal.getForget().getNodeId());
             return ProposalReply.newBuilder().setAccepted(true).build();
         });
@@ -68,6 +76,13 @@ class ForgetTest {
 
     private static NodeEntry.Builder entry(String id, int port) {
         return NodeEntry.newBuilder().setId(id).setHost("127.0.0.1").setPort(port);
+    }
+
+    @Test
+    void theCommandIsRetriedIfTheSentinelDoesNotAnswer() throws IOException {
+        failsOnce.set(true);
+        assertEquals("+OK", forget(ShardEntry.newBuilder()));
+        assertEquals(List.of("hand over " + MASTER, "forget " + MASTER), asked);
     }
 
     @Test
