@@ -181,9 +181,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     public synchronized void begin(BeginRequest request, StreamObserver<BeginReply> replies) {
         try {
             control.located(request.getAskedHost());
-            if (!control.knowsSentinels()) {
-                hosting.start(List.of());
-            }
+            hosting.startFirstIfNeeded();
             replyWithSentinel(replies);
         } catch (IOException | InterruptedException e) {
             replies.onError(failure(e));
@@ -222,9 +220,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         if (control.isMember()) {
             return ProposalReply.newBuilder().setAccepted(true).build();
         }
-        if (!control.knowsSentinels()) {
-            hosting.start(List.of());
-        }
+        hosting.startFirstIfNeeded();
         return propose(asNewNode());
     }
 

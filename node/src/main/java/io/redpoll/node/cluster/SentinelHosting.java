@@ -165,6 +165,14 @@ public final class SentinelHosting implements AutoCloseable {
         return new HostAndPort(node.getHost(), node.getRpcPort() + PortOffsets.EMBEDDED_SENTINEL);
     }
 
+    /// Starts the first sentinel of a new group, unless this node knows sentinels. After CLUSTER RESET, the former
+    /// sentinel takes a few seconds to stop. This method waits for that, because it cannot serve a new cluster.
+    synchronized void startFirstIfNeeded() throws IOException, InterruptedException {
+        if (!control.knowsSentinels()) {
+            start(List.of());
+        }
+    }
+
     /// Starts a sentinel in this node. Returns when it answers.
     ///
     /// @param others the other sentinels of the group to join; empty for a new group

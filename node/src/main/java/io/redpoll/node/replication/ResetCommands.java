@@ -120,7 +120,9 @@ public final class ResetCommands implements Family {
                                     .setNodeId(slots.self())
                                     .addAllSlots(own.getSlotsList())
                                     .setRemove(true)));
-            if (refusal != null) {
+            // A retry is refused if the first attempt has succeeded without an answer.
+            var now = member.data().state().slots().shardOfNode(slots.self());
+            if (refusal != null && now != null && now.getSlotsCount() > 0) {
                 return refusal;
             }
         }
