@@ -187,8 +187,8 @@ class ChartTest {
     @Test
     void manifestsForKubectlAreThoseOfTheChart() throws IOException {
         assertEquals(
-                rendered("--skip-tests", "--set", "auth.existingSecret=redpoll-password"),
-                Files.readString(DEPLOY.resolve("kubernetes/redpoll.yaml")),
+                objects(rendered("--skip-tests", "--set", "auth.existingSecret=redpoll-password")),
+                objects(Files.readString(DEPLOY.resolve("kubernetes/redpoll.yaml"))),
                 "deploy/kubernetes/kustomization.yaml says how to write redpoll.yaml again");
     }
 
