@@ -475,14 +475,10 @@ public final class ControlLink implements AutoCloseable {
     /// Asks the sentinels for a change of the map.
     public CompletableFuture<ProposalReply> propose(Proposal proposal) {
         var answer = new CompletableFuture<ProposalReply>();
-        var current = channel;
-        if (current == null) {
-            answer.completeExceptionally(new IOException("no sentinel is known: set cluster-sentinels"));
-            return answer;
-        }
-        ControlGrpc.newStub(current)
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
-                .propose(proposal, new Answer<>(answer));
+        call(
+                answer,
+                stub -> stub.withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                        .propose(proposal, new Answer<>(answer)));
         // When the client gets the reply, this node must already use the new map.
         return answer.thenApplyAsync(
                 reply -> {
@@ -525,13 +521,8 @@ public final class ControlLink implements AutoCloseable {
     }
 
     private void askForHandOver(HandOverRequest request, Deadline deadline, CompletableFuture<HandOverReply> answer) {
-        var current = channel;
-        if (current == null) {
-            answer.completeExceptionally(new IOException("no sentinel is known: set cluster-sentinels"));
-            return;
-        }
         var asked = new CompletableFuture<HandOverReply>();
-        ControlGrpc.newStub(current).withDeadline(deadline).handOver(request, new Answer<>(asked));
+        call(asked, stub -> stub.withDeadline(deadline).handOver(request, new Answer<>(asked)));
         asked.whenComplete((reply, failure) -> {
             if (failure == null) {
                 answer.complete(reply);
@@ -541,6 +532,24 @@ public final class ControlLink implements AutoCloseable {
                 answer.completeExceptionally(failure);
             }
         });
+    }
+
+    /// Sends a request to the current sentinel, or fails `answer` if there is none. Without a connection, the request
+    /// first waits for the link's thread, which may be about to connect, for example right after the start.
+    private void call(CompletableFuture<?> answer, Consumer<ControlGrpc.ControlStub> request) {
+        Runnable send = () -> {
+            var current = channel;
+            if (current == null) {
+                answer.completeExceptionally(new IOException("no sentinel is known: set cluster-sentinels"));
+            } else {
+                request.accept(ControlGrpc.newStub(current));
+            }
+        };
+        if (channel != null || closed) {
+            send.run();
+        } else {
+            executor.execute(send);
+        }
     }
 
     /// The newest map that this node has.

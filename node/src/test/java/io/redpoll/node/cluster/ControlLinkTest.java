@@ -1,18 +1,24 @@
 package io.redpoll.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.bus.FakeControl;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.net.PortOffsets;
 import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.HandOverReply;
+import io.redpoll.proto.rpc.HandOverRequest;
 import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.Proposal;
+import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.tls.PeerSecurity;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Test;
@@ -20,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What a node does with its saved map after a restart.
+/// What a node does with its saved map and with requests after a restart.
 class ControlLinkTest {
     private static final String SELF = "a".repeat(40);
     private static final String OTHER = "b".repeat(40);
@@ -50,6 +56,29 @@ class ControlLinkTest {
     private ControlLink link(ServingState state, List<HostAndPort> sentinels, ScheduledExecutorService executor) {
         return new ControlLink(
                 state, NodeEntry.newBuilder().setId(SELF).build(), sentinels, PeerSecurity.none(), directory, executor);
+    }
+
+    @Test
+    void aRequestWaitsForTheFirstConnection() throws IOException {
+        int port = Ports.take(1);
+        try (var sentinel = new FakeControl(port + PortOffsets.SENTINEL_RPC);
+                var executor = Executors.newSingleThreadScheduledExecutor();
+                var link = link(new ServingState(true, SELF), List.of(new HostAndPort("127.0.0.1", port)), executor)) {
+            sentinel.onProposal(
+                    proposal -> ProposalReply.newBuilder().setAccepted(true).build());
+            sentinel.onHandOver(
+                    request -> HandOverReply.newBuilder().setDone(true).build());
+            var requested = new CompletableFuture<Boolean>();
+            executor.execute(requested::join);
+            link.start();
+
+            var proposed = link.propose(Proposal.getDefaultInstance());
+            var handedOver = link.handOver(HandOverRequest.getDefaultInstance());
+            requested.complete(true);
+
+            assertTrue(proposed.join().getAccepted());
+            assertTrue(handedOver.join().getDone());
+        }
     }
 
     /// If the new sentinels got that map, they would elect masters in the former cluster, too.
