@@ -76,6 +76,9 @@ final class FollowerLink {
     private void welcomed(Welcome welcome, String snapshot) throws IOException {
         var history = EpochTables.fromWire(welcome.getHistoryList());
         if (node.check().accept(welcome, history, leader, false) != null) {
+            if (needsOperator(welcome)) {
+                machine.after(node, machine.world.milliseconds(1, 600), machine::restartEmpty);
+            }
             connection = null;
             return;
         }
@@ -90,6 +93,15 @@ final class FollowerLink {
         } else {
             linked();
         }
+    }
+
+    /// Whether the node has keys from a damaged file and the leader has none. The node then keeps its keys, and its log
+    /// asks the operator to decide.
+    private boolean needsOperator(Welcome welcome) {
+        return welcome.getKeys() == 0
+                && welcome.getEpoch() >= node.identity().promisedEpoch()
+                && machine.disk().isDamaged()
+                && node.journal().epochs().starts().isEmpty();
     }
 
     private void linked() {

@@ -112,13 +112,18 @@ final class Machine implements MonotonicClock {
             process.start();
         } catch (IOException e) {
             if (e instanceof JournalException && disk.isDamaged()) {
-                loseDirectory(); // as the error message advises the operator
-                startLater();
+                restartEmpty();
             } else {
                 failed(e);
             }
         }
         checkPower();
+    }
+
+    /// Starts the node with an empty directory, as its log advises the operator if a file is damaged.
+    void restartEmpty() {
+        loseDirectory();
+        startLater();
     }
 
     private void startLater() {

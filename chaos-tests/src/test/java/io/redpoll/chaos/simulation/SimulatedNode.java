@@ -118,7 +118,7 @@ final class SimulatedNode implements ShardRole.Node {
         var gateClock = machine.interference().gateClock(machine);
         gate = new StrictGate(journal, quorum, new JournalGate(journal, () -> false), agreement, state, gateClock);
         lease = new Lease(machine);
-        check = new LeaderCheck(identity, journal, () -> data.size());
+        check = new LeaderCheck(identity, journal, () -> data.size(), true);
         role = new ShardRole(this, identity, self, journal, state, agreement, lease, random);
         assignment = new ShardAssignment(role, this);
         feeds = new SimulatedFeeds(machine, this, quorum);

@@ -48,6 +48,8 @@ class SimulationTest {
                 "%d acknowledged appends, %d epochs, %d power failures of all nodes, %d of them during a write%n",
                 acknowledged, epochs, powerFailures, powerFailuresInWrites);
         assertEquals(List.of(), failures);
-        assertTrue(acknowledged > epochs && epochs > 0, acknowledged + " appends in " + epochs + " epochs");
+        if (chosen == null) {
+            assertTrue(acknowledged > epochs && epochs > 0, acknowledged + " appends in " + epochs + " epochs");
+        }
     }
 }

@@ -27,12 +27,14 @@ public final class LeaderCheck {
     private final NodeIdentity identity;
     private final Journal journal;
     private final LongSupplier keys;
+    private final boolean isInCluster;
 
     /// @param keys returns the number of keys on this node
-    public LeaderCheck(NodeIdentity identity, Journal journal, LongSupplier keys) {
+    public LeaderCheck(NodeIdentity identity, Journal journal, LongSupplier keys, boolean isInCluster) {
         this.identity = identity;
         this.journal = journal;
         this.keys = keys;
+        this.isInCluster = isInCluster;
     }
 
     /// Accepts a leader and its epoch, or refuses it.
@@ -51,12 +53,17 @@ public final class LeaderCheck {
         if (mayReplace) {
             return null;
         }
-        var objection = objection(welcome, history, leader);
-        if (objection == null) {
-            identity.join(welcome.getShardId());
-            identity.promise(welcome.getEpoch(), coordinatorOf(history));
+        if (welcome.getEpoch() < identity.promisedEpoch()) {
+            return "it leads in epoch " + welcome.getEpoch() + ", and epoch " + identity.promisedEpoch()
+                    + " is promised";
         }
-        return objection;
+        var risk = riskToData(welcome, history);
+        if (risk != null) {
+            return risk + ". The data here is kept. " + advice(leader);
+        }
+        identity.join(welcome.getShardId());
+        identity.promise(welcome.getEpoch(), coordinatorOf(history));
+        return null;
     }
 
     /// The coordinator of the last epoch; empty if there is no epoch.
@@ -65,15 +72,19 @@ public final class LeaderCheck {
         return last == null ? "" : last.coordinator();
     }
 
-    private @Nullable String objection(Welcome welcome, EpochTable history, Leader leader) {
-        if (welcome.getEpoch() < identity.promisedEpoch()) {
-            return "it leads in epoch " + welcome.getEpoch() + ", and epoch " + identity.promisedEpoch()
-                    + " is promised";
-        }
+    /// Tells the operator what to do about a refused leader. A cluster does not allow REPLICAOF.
+    private String advice(Leader leader) {
+        return isInCluster
+                ? "To follow this master anyway, stop this node, save the data if you need it, and start the node with an empty directory"
+                : "REPLICAOF %s %d here discards it; REPLICAOF NO ONE here makes this node the master"
+                        .formatted(leader.host(), leader.port());
+    }
+
+    /// Returns why following the leader could lose data of this node; null if it cannot.
+    private @Nullable String riskToData(Welcome welcome, EpochTable history) {
         long keysHere = keys.getAsLong();
         if (!identity.shardId().isEmpty() && !identity.shardId().equals(welcome.getShardId()) && keysHere > 0) {
-            return "it is of shard " + welcome.getShardId() + ", the data here of shard " + identity.shardId()
-                    + "; use REPLICAOF to replace the data here";
+            return "it is of shard " + welcome.getShardId() + ", the data here of shard " + identity.shardId();
         }
         if (keysHere == 0) {
             return null;
@@ -86,21 +97,21 @@ public final class LeaderCheck {
         // Computed here, because the leader reports no common history to a follower that asks for a full copy.
         long common = journal.epochs().commonOffset(journal.end(), history, Long.MAX_VALUE);
         if (common > 0 && common < journal.end() && !isElectedSince && EpochTables.isFromSnapshot(history, common)) {
-            return "it was restarted from a file that is older than the data here, which has %d more bytes of writes. They are kept. REPLICAOF %s %d here discards them; REPLICAOF NO ONE here makes this node the master"
-                    .formatted(journal.end() - common, leader.host(), leader.port());
+            return "it was restarted from a file that is older than the data here, which has %d more bytes of writes"
+                    .formatted(journal.end() - common);
         }
         if (!welcome.getFull()) {
             return null;
         }
         if (common <= 0 && (welcome.getKeys() == 0 || !isElectedSince)) {
             // Without a common history, offsets cannot be compared.
-            return "it has no common history with the %d keys here, perhaps because it lost its data. They are kept. REPLICAOF %s %d here replaces them; REPLICAOF NO ONE here makes this node the master"
-                    .formatted(keysHere, leader.host(), leader.port());
+            return "it has no common history with the %d keys here, perhaps because it lost its data"
+                    .formatted(keysHere);
         }
         boolean backwards =
                 welcome.getEpoch() < epoch || (welcome.getEpoch() == epoch && welcome.getStartOffset() < journal.end());
         if (backwards) {
-            return "its journal ends at (%d, %d), the one here at (%d, %d): a full resynchronization would lose data; use REPLICAOF to do it"
+            return "its journal ends at (%d, %d), the one here at (%d, %d): a full resynchronization would lose data"
                     .formatted(welcome.getEpoch(), welcome.getStartOffset(), epoch, journal.end());
         }
         return null;

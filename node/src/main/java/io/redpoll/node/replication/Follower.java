@@ -157,7 +157,8 @@ final class Follower implements MasterLink {
         this.wantsEverything = data.recovery().lacksWrite();
         this.timeoutMs = timeoutSeconds * 1000L;
         this.lease = lease;
-        this.check = new LeaderCheck(identity, data.journal(), data::keys);
+        this.check = new LeaderCheck(
+                identity, data.journal(), data::keys, data.state().isClusterEnabled());
         this.executor = executor;
         this.onSaid = onSaid;
         this.heardAtNs = data.time().nowNs();

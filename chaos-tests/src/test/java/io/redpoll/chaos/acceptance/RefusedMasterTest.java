@@ -1,0 +1,59 @@
+package io.redpoll.chaos.acceptance;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.redpoll.chaos.cluster.LocalProcesses;
+import io.redpoll.chaos.cluster.Wire;
+import io.redpoll.testing.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/// A replica in a cluster has a key from an edited file, and refuses its empty master. The operator does what the log
+/// advises.
+@Tag("slow")
+class RefusedMasterTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private static void addKey(Path appendOnlyDirectory) throws IOException {
+        var manifest = Files.readAllLines(appendOnlyDirectory.resolve("appendonly.aof.manifest"));
+        var lastFile = appendOnlyDirectory.resolve(manifest.getLast().split(" ", -1)[1]);
+        Files.writeString(lastFile, "*3\r\n$3\r\nSET\r\n$3\r\nfoo\r\n$3\r\nbar\r\n", StandardOpenOption.APPEND);
+    }
+
+    @Test
+    void theReplicaKeepsItsKeyAndFollowsWithAnEmptyDirectory() throws Exception {
+        try (var cluster = new LocalProcesses("refused", 1)) {
+            try {
+                cluster.start();
+                var master = cluster.masterOf(0);
+                var replica = cluster.replicasOf(master).getFirst();
+                var directory = (List<?>) Wire.ask(replica, "CONFIG", "GET", "dir");
+                assertEquals(0, cluster.terminate(replica, PATIENCE));
+                addKey(Path.of(String.valueOf(directory.getLast()), "appendonlydir"));
+                cluster.restart(replica);
+
+                Await.until(
+                        "the log says what to do",
+                        PATIENCE,
+                        () -> cluster.log(replica).contains("start the node with an empty directory"));
+                assertEquals(1L, Wire.ask(replica, "DBSIZE"));
+
+                cluster.kill(replica);
+                cluster.loseData(replica);
+                cluster.restart(replica);
+                cluster.awaitHealth(PATIENCE);
+
+                assertEquals(List.of(replica), cluster.replicasOf(master));
+            } catch (Exception | AssertionError e) {
+                cluster.failed();
+                throw e;
+            }
+        }
+    }
+}
