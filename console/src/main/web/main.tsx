@@ -11,7 +11,7 @@ import { Activity } from "./pages/activity";
 import { Browse } from "./pages/browse";
 import { Clients } from "./pages/clients";
 import { CommandLine, type Exchange } from "./pages/command";
-import { TopKeys } from "./pages/keys";
+import { TopKeys, type Results } from "./pages/keys";
 import { Monitor } from "./pages/monitor";
 import { Operations } from "./pages/operations";
 import { Overview } from "./pages/overview";
@@ -78,6 +78,7 @@ function Console(props: { user: User; onLogout: () => void; onExpiry: () => void
   const [cluster, setCluster] = useState<Cluster>();
   const [failure, setFailure] = useState("");
   const [exchanges, setExchanges] = useState<Exchange[]>([]);
+  const [topKeys, setTopKeys] = useState<Results>({});
   const newsAt = useRef(0);
   const [isLate, setLate] = useState(false);
 
@@ -152,14 +153,14 @@ function Console(props: { user: User; onLogout: () => void; onExpiry: () => void
       <main>
         <Failure text={failure} />
         {(page === "activity" || page === "browse") && silent.length > 0 && (
-          <p class="quiet">Without what only {silent.join(", ")} can tell, because there is no answer.</p>
+          <p class="quiet">Incomplete, because these nodes do not answer: {silent.join(", ")}</p>
         )}
         {!cluster && !failure && <p aria-busy="true">Asking the cluster</p>}
         {cluster && page === "overview" && (
           <Overview cluster={cluster} staleSince={isStale ? newsAt.current : undefined} isReadOnly={user.readOnly} />
         )}
         {cluster && page === "activity" && <Activity cluster={cluster} />}
-        {cluster && page === "keys" && <TopKeys />}
+        {cluster && page === "keys" && <TopKeys keys={cluster.keys} results={topKeys} onChange={setTopKeys} />}
         {cluster && page === "browse" && <Browse isReadOnly={user.readOnly} />}
         {cluster && page === "clients" && <Clients />}
         {cluster && page === "monitor" && <Monitor cluster={cluster} />}

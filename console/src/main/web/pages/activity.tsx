@@ -20,7 +20,7 @@ type Range = keyof typeof SECONDS;
 const CHARTS: { title: string; metrics: Record<string, string>; unit: (value: number) => string }[] = [
   { title: "Commands per second", metrics: { operations: "commands" }, unit: figure },
   {
-    title: "Time of commands, percentiles",
+    title: "Time of commands on the slowest node",
     metrics: { p50: "median", p99: "99 %", p999: "99.9 %" },
     unit: microseconds,
   },
@@ -84,7 +84,7 @@ export function Activity(props: { cluster: Cluster }) {
                 <option value={shard.name}>{shard.name}</option>
                 {[shard.master, ...shard.replicas].map((node) => (
                   <option key={node} value={node}>
-                    {node}
+                    {node} ({node === shard.master ? "master" : "replica"})
                   </option>
                 ))}
               </optgroup>
@@ -117,7 +117,7 @@ export function Activity(props: { cluster: Cluster }) {
               { name: "Command", cell: (row) => <code>{row.command.toUpperCase()}</code> },
               { name: "Calls/s", cell: (row) => figure(row.calls), isNumber: true },
               { name: "Time per call", cell: (row) => microseconds(row.microseconds / row.calls), isNumber: true },
-              { name: "CPU (% of a core)", cell: (row) => `${(row.microseconds / 1e4).toFixed(1)} %`, isNumber: true },
+              { name: "Busy (% of one thread)", cell: (row) => `${(row.microseconds / 1e4).toFixed(1)} %`, isNumber: true },
             ]}
           />
         </section>

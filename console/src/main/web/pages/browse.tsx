@@ -12,6 +12,13 @@ interface Key {
   bytes: number;
 }
 
+interface Found {
+  keys: Key[];
+  cursor?: string;
+  /** An estimate. */
+  examined?: number;
+}
+
 interface Value extends Key {
   node: string;
   length?: number;
@@ -24,11 +31,16 @@ interface Value extends Key {
   pending?: string[][];
 }
 
+/** The types whose elements can be found by name. */
+const ELEMENT_NAMES: Record<string, string> = { hash: "field", set: "member", zset: "member" };
+
 export function Browse(props: { isReadOnly: boolean }) {
   const [pattern, setPattern] = useState("");
   const [keys, setKeys] = useState<Key[]>([]);
   const [cursor, setCursor] = useState<string>();
   const [isBusy, setBusy] = useState(false);
+  const [searched, setSearched] = useState("");
+  const [examined, setExamined] = useState(0);
   const [failure, setFailure] = useState("");
   const latest = useRef(0);
   const [chosen, setChosen] = useState(sessionStorage.getItem("key") ?? "");
@@ -42,24 +54,38 @@ export function Browse(props: { isReadOnly: boolean }) {
     const number = ++latest.current;
     setBusy(true);
     setFailure("");
+    if (!from) {
+      setSearched(wanted);
+      setKeys([]);
+      setCursor(undefined);
+      setExamined(0);
+    }
     try {
       let next = from;
       let found: Key[] = [];
       do {
-        const part = await get<{ keys: Key[]; cursor?: string }>("keys", { pattern: wanted, cursor: next });
-        found = part.keys;
-        next = part.cursor;
+        const part = await get<Found>("keys", { pattern: wanted, cursor: next });
         if (number !== latest.current) {
           return;
         }
+        // The scan also returns the key that was found by its exact name.
+        found = part.keys.filter((key) => !from || !keys.some((shown) => shown.id === key.id));
+        next = part.cursor;
+        setCursor(next);
+        setExamined((old) => old + (part.examined ?? 0));
       } while (found.length === 0 && next);
-      setKeys((old) => (from ? [...old, ...found] : found));
-      setCursor(next);
+      setKeys((old) => [...old, ...found]);
     } catch (error) {
       setFailure((error as Error).message);
     }
     setBusy(false);
   }
+
+  function stop() {
+    latest.current++;
+    setBusy(false);
+  }
+
   // An ordinary effect runs a frame later, and could replace a search that the user has started meanwhile.
   useLayoutEffect(() => {
     search("");
@@ -91,13 +117,21 @@ export function Browse(props: { isReadOnly: boolean }) {
         <button type="submit" aria-busy={isBusy}>
           Search
         </button>
+        {isBusy && examined > 0 && (
+          <>
+            <button type="button" class="secondary" onClick={stop}>
+              Stop
+            </button>
+            <span class="quiet">About {count(examined)} keys examined</span>
+          </>
+        )}
       </form>
       <Failure text={failure} />
       <div class={chosen ? "columns" : ""}>
         <section>
           <Table
             caption="Keys"
-            empty={isBusy ? "Searching" : "No key matches."}
+            empty={isBusy ? "Searching" : cursor ? "No key found so far." : "No key matches."}
             rows={keys}
             columns={[
               {
@@ -119,8 +153,8 @@ export function Browse(props: { isReadOnly: boolean }) {
             ]}
           />
           {cursor && (
-            <button type="button" class="secondary" disabled={isBusy} onClick={() => search(pattern, cursor)}>
-              More keys
+            <button type="button" class="secondary" disabled={isBusy} onClick={() => search(searched, cursor)}>
+              Search for more keys
             </button>
           )}
         </section>
@@ -144,6 +178,7 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
   const { id, isReadOnly } = props;
   const [value, setValue] = useState<Value>();
   const [text, setText] = useState("");
+  const [wanted, setWanted] = useState("");
   const [question, setQuestion] = useState<"text" | "delete">();
   const [failure, setFailure] = useState("");
 
@@ -160,6 +195,20 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
   useEffect(() => {
     load();
   }, [id]);
+
+  /** Shows only the wanted element, or all elements again if the field is empty. */
+  async function findElement() {
+    if (!wanted) {
+      return load();
+    }
+    try {
+      const { rows } = await get<Value>("element", { id, name: wanted });
+      setValue((old) => old && { ...old, rows, next: undefined });
+      setFailure("");
+    } catch (error) {
+      setFailure((error as Error).message);
+    }
+  }
 
   async function change(body: object): Promise<boolean> {
     setQuestion(undefined);
@@ -181,7 +230,7 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
   async function changeElement(request: { change: string }) {
     if (await change(request)) {
       const wasLast = request.change === "delete-element" && value?.length === 1 && value.type !== "stream";
-      await (wasLast ? props.onDeleted() : load());
+      await (wasLast ? props.onDeleted() : findElement());
     }
   }
 
@@ -222,6 +271,24 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
             <p class="quiet">Binary and long values cannot be changed here.</p>
           )}
         </>
+      )}
+      {ELEMENT_NAMES[value.type] && (
+        <form
+          class="toolbar"
+          aria-label="Find an element"
+          onSubmit={(event) => {
+            event.preventDefault();
+            findElement();
+          }}
+        >
+          <label>
+            Exact {ELEMENT_NAMES[value.type]}
+            <input name="element" value={wanted} onInput={(event) => setWanted(event.currentTarget.value)} />
+          </label>
+          <button type="submit" class="secondary">
+            Find
+          </button>
+        </form>
       )}
       {value.rows && (
         <Elements

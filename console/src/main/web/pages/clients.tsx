@@ -86,8 +86,8 @@ export function Clients() {
         {clients.answer && (
           <>
             <p class="quiet">
-              To close connections: <code>CLIENT KILL ADDR</code> or <code>CLIENT KILL USER</code>. To limit them:{" "}
-              <code>maxclients</code>.
+              A row has all connections with the same host, name and user. On the command line, <code>CLIENT LIST</code>{" "}
+              shows single connections, and <code>CLIENT KILL</code> closes them.
             </p>
             <Table
               caption="Clients by connections"
@@ -129,6 +129,28 @@ export function Clients() {
         )}
       </section>
       <section>
+        <h2>Refused logins and commands (ACL log)</h2>
+        <Failure text={denials.error} />
+        {denials.answer && (
+          <Table
+            caption="The latest entries of the ACL log of all nodes"
+            empty="None."
+            rows={denials.answer.rows}
+            columns={[
+              { name: "Time", cell: (row) => moment(row["timestamp-last-updated"]) },
+              { name: "User", cell: (row) => <span class="key">{row.username}</span> },
+              {
+                name: "Refused",
+                cell: (row) => <span class="key">{row.reason === "auth" ? "login" : `${row.reason} ${row.object}`}</span>,
+              },
+              { name: "Client", cell: (row) => /\baddr=(\S+)/.exec(row["client-info"])?.[1] },
+              { name: "Node", cell: (row) => row.node },
+              { name: "Times", cell: (row) => count(row.count), isNumber: true },
+            ]}
+          />
+        )}
+      </section>
+      <section>
         <h2>Slow commands</h2>
         <Failure text={slow.error} />
         <Silent nodes={slow.answer?.silent} />
@@ -158,28 +180,6 @@ export function Clients() {
               { name: "Request", cell: (row) => shown(row.requestBytes, bytes), isNumber: true },
               { name: "Reply", cell: (row) => shown(row.replyBytes, bytes), isNumber: true },
               ...WHO,
-            ]}
-          />
-        )}
-      </section>
-      <section>
-        <h2>Refused logins and commands (ACL log)</h2>
-        <Failure text={denials.error} />
-        {denials.answer && (
-          <Table
-            caption="The latest entries of the ACL log of all nodes"
-            empty="None."
-            rows={denials.answer.rows}
-            columns={[
-              { name: "Time", cell: (row) => moment(row["timestamp-last-updated"]) },
-              { name: "User", cell: (row) => <span class="key">{row.username}</span> },
-              {
-                name: "Refused",
-                cell: (row) => <span class="key">{row.reason === "auth" ? "login" : `${row.reason} ${row.object}`}</span>,
-              },
-              { name: "Client", cell: (row) => /\baddr=(\S+)/.exec(row["client-info"])?.[1] },
-              { name: "Node", cell: (row) => row.node },
-              { name: "Times", cell: (row) => count(row.count), isNumber: true },
             ]}
           />
         )}

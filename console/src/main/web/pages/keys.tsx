@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useState, type Dispatch, type StateUpdater } from "preact/hooks";
 import { get, useAnswer, useSearch, type Report } from "../api";
 import { bytes, count, expiry, microseconds, moment, shown } from "../format";
 import { Failure, Silent, Table, type Column } from "../parts";
@@ -12,6 +12,8 @@ interface HotKey {
 }
 
 interface HotKeys {
+  /** When the page got the result. */
+  at: number;
   sampleRatio: number;
   byTime: HotKey[];
   byBytes: HotKey[];
@@ -29,6 +31,8 @@ interface ScannedKey {
 }
 
 interface ScannedKeys {
+  /** When the page got the result. */
+  at: number;
   /** Only while the search is running. */
   scanned?: number;
   done?: boolean;
@@ -47,21 +51,34 @@ export function KeyLink(props: { name: string; id: string }) {
   );
 }
 
-export function TopKeys() {
+/** The results of the last searches, which stay while the user looks at other pages. */
+export interface Results {
+  hot?: HotKeys;
+  "large-keys"?: ScannedKeys;
+  "expiring-keys"?: ScannedKeys;
+}
+
+interface Shared {
+  results: Results;
+  onChange: Dispatch<StateUpdater<Results>>;
+}
+
+/** @param keys the number of keys in the cluster */
+export function TopKeys(props: Shared & { keys: number }) {
   return (
     <>
       <h1>Hot, large and expiring keys</h1>
-      <Hot />
-      <Scan path="large-keys" />
-      <Scan path="expiring-keys" />
+      <Hot {...props} />
+      <Scan path="large-keys" {...props} />
+      <Scan path="expiring-keys" {...props} />
       <Slots />
     </>
   );
 }
 
-function Hot() {
+function Hot(props: Shared) {
   const [seconds, setSeconds] = useState("5");
-  const [found, setFound] = useState<HotKeys>();
+  const found = props.results.hot;
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState("");
 
@@ -69,7 +86,8 @@ function Hot() {
     setBusy(true);
     setFailure("");
     try {
-      setFound(await get<HotKeys>("hot-keys", { seconds }));
+      const hot = { ...(await get<HotKeys>("hot-keys", { seconds })), at: Date.now() };
+      props.onChange((old) => ({ ...old, hot }));
     } catch (error) {
       setFailure((error as Error).message);
     }
@@ -93,6 +111,7 @@ function Hot() {
         <button type="button" onClick={watch} aria-busy={isBusy} disabled={isBusy}>
           Find hot keys
         </button>
+        {found && <span class="quiet">As of {moment(found.at)}</span>}
       </div>
       <Failure text={failure} />
       <Silent nodes={found?.silent} />
@@ -133,20 +152,25 @@ const SCANS = {
 };
 
 /** A search that examines every key. */
-function Scan(props: { path: keyof typeof SCANS }) {
-  const { title, button, empty } = SCANS[props.path];
-  const [found, setFound] = useState<ScannedKeys>();
-  const search = useSearch<ScannedKeys>((event) => setFound((old) => ({ scanned: old?.scanned, ...event })));
+function Scan(props: Shared & { path: keyof typeof SCANS; keys: number }) {
+  const { path } = props;
+  const { title, button, empty } = SCANS[path];
+  const found = props.results[path];
+  const search = useSearch<ScannedKeys>((event) =>
+    props.onChange((old) => ({ ...old, [path]: { ...event, at: Date.now() } })),
+  );
   return (
     <section>
       <div class="toolbar">
         <h2>{title}</h2>
-        <button type="button" onClick={search.isBusy ? search.stop : () => search.start(props.path)}>
+        <button type="button" onClick={search.isBusy ? search.stop : () => search.start(path)}>
           {search.isBusy ? "Stop" : button}
         </button>
         {(search.isBusy || found) && (
           <span class="quiet" aria-live="polite">
-            {count(found?.scanned ?? 0)} keys examined
+            {found?.done && !search.isBusy
+              ? `As of ${moment(found.at)}`
+              : `Only ${count(found?.scanned ?? 0)} of ${count(props.keys)} keys examined so far`}
           </span>
         )}
       </div>
@@ -159,7 +183,7 @@ function Scan(props: { path: keyof typeof SCANS }) {
       {found && (
         <Table
           caption={title}
-          empty={empty}
+          empty={found.done ? empty : "None found so far."}
           rows={found.keys}
           columns={[
             { name: "Key", cell: (row) => <KeyLink name={row.key} id={row.id} /> },

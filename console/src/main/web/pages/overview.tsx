@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { post } from "../api";
 import { SLOTS, type Cluster, type Finding, type Node } from "../cluster";
 import { bytes, count, duration, figure, microseconds, moment, shown } from "../format";
-import { Confirmation, Failure, Table } from "../parts";
+import { Confirmation, Failure, Table, type Column } from "../parts";
 
 /** The number of shard colours in style.css. */
 const COLOURS = 8;
@@ -16,7 +16,7 @@ export function Overview(props: { cluster: Cluster; staleSince?: number; isReadO
       <Slots cluster={cluster} />
       <Nodes cluster={cluster} isStale={staleSince !== undefined} isReadOnly={isReadOnly} />
       <section>
-        <h2>Failovers since {moment(cluster.since)}</h2>
+        <h2>Failovers since the console started ({moment(cluster.since)})</h2>
         <Table
           caption="Failovers"
           empty="None."
@@ -72,9 +72,9 @@ function Health(props: { cluster: Cluster }) {
         <h1 aria-live="polite">{isKnown ? title(problems.length, warnings.length) : "Checking the cluster"}</h1>
         <dl class="figures">
           <Figure name="Commands" value={shown(sum("operations"), (value) => `${figure(value)}/s`)} />
-          <Figure name="Latency (p99)" value={shown(all("p99", (values) => Math.max(0, ...values)), microseconds)} />
+          <Figure name="p99 of the slowest node" value={shown(all("p99", (values) => Math.max(0, ...values)), microseconds)} />
           <Figure name="Keys" value={count(keys)} />
-          <Figure name="Memory" value={shown(sum("memory"), bytes)} />
+          <Figure name="Memory, with replicas" value={shown(sum("memory"), bytes)} />
           <Figure name="Clients" value={shown(sum("clients"), count)} />
         </dl>
       </div>
@@ -200,6 +200,17 @@ function Nodes(props: { cluster: Cluster; isStale: boolean; isReadOnly: boolean 
     }
   }
 
+  const action: Column<Node> = {
+    name: "Action",
+    cell: (node) =>
+      !isStale &&
+      node.role === "replica" &&
+      node.ok && (
+        <button type="button" class="plain" onClick={() => setPromoted(node)}>
+          Make master
+        </button>
+      ),
+  };
   return (
     <section>
       <h2>Shards and nodes</h2>
@@ -228,18 +239,7 @@ function Nodes(props: { cluster: Cluster; isStale: boolean; isReadOnly: boolean 
           { name: "Commands/s", cell: (node) => used(node, "operations", figure), isNumber: true },
           { name: "Memory", cell: memory, isNumber: true },
           { name: "Processor", cell: (node) => used(node, "processor", (percent) => `${percent} %`), isNumber: true },
-          {
-            name: "Change",
-            cell: (node) =>
-              !isReadOnly &&
-              !isStale &&
-              node.role === "replica" &&
-              node.ok && (
-                <button type="button" class="plain" onClick={() => setPromoted(node)}>
-                  Make master
-                </button>
-              ),
-          },
+          ...(isReadOnly ? [] : [action]),
         ]}
       />
       <p class="quiet">Sentinels: {cluster.sentinels.join(", ")}</p>

@@ -32,14 +32,19 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
+import redis.clients.jedis.util.JedisClusterCRC16;
 
 /// The console in a real browser, with a real cluster.
 @ExtendWith({ConsoleBrowser.class, SharedCluster.class})
@@ -85,6 +90,10 @@ class ConsoleTest {
             return page().contains("By network bytes");
         });
         takePictures("keys");
+        control("Overview").click();
+        awaitText("The cluster is healthy");
+        control("Top keys").click();
+        awaitText("By network bytes");
 
         var master = cluster.masters().getFirst();
         try (var subscriber = new Wire(master)) {
@@ -135,6 +144,45 @@ class ConsoleTest {
                 PATIENCE,
                 () -> cluster.masters().stream()
                         .anyMatch(master -> value(master).equals("hello world")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HSET", "SADD", "ZADD"})
+    void aKeyAndItsElementAreFoundByTheirNames(String command, ClusterUnderTest cluster) throws IOException {
+        var key = "catalog:" + command;
+        set(cluster, key + ":copy", "other");
+        try (var wire = new Wire(cluster.masterOf(JedisClusterCRC16.getSlot(key)))) {
+            for (int i = 1000; i < 2000; i++) {
+                assertEquals(
+                        1L,
+                        switch (command) {
+                            case "HSET" -> wire.ask(command, key, "item" + i, "value");
+                            case "SADD" -> wire.ask(command, key, "item" + i);
+                            default -> wire.ask(command, key, "1", "item" + i);
+                        });
+            }
+        }
+        open(cluster);
+        awaitText("The cluster is healthy");
+        control("Data").click();
+        awaitText("Keys that begin with");
+        search(key);
+        assertFalse(page().contains(key + ":copy"), "the key with the exact name needs no scan");
+        control("Search for more keys").click();
+        awaitText(key + ":copy");
+        assertEquals(2, browser().findElements(By.cssSelector("button.key")).size());
+
+        control(key).click();
+        awaitText("More elements");
+        type("element", "item1999" + Keys.ENTER);
+        Await.until("only one element is shown", PATIENCE, () -> !page().contains("More elements"));
+        assertEquals(
+                List.of("item1999"),
+                Pattern.compile("item\\d+")
+                        .matcher(page())
+                        .results()
+                        .map(MatchResult::group)
+                        .toList());
     }
 
     private static WebElement text() {
@@ -245,7 +293,7 @@ class ConsoleTest {
             awaitText("Incomplete, because these nodes do not answer: " + master.address());
             control("Data").click();
             awaitText("Keys that begin with");
-            awaitText("Without what only " + master.address() + " can tell");
+            awaitText("Incomplete, because these nodes do not answer: " + master.address());
         } finally {
             cluster.resume(master);
         }

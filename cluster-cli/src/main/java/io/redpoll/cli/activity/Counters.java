@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// The counters of a node at one moment. The difference between two readings shows what the node did in between.
 ///
@@ -20,6 +22,11 @@ public record Counters(
         long takenNs, Map<String, String> info, Map<String, CommandTime> commands, NavigableMap<Long, Long> latencies) {
 
     private static final String COMMAND = "cmdstat_";
+
+    /// Commands of monitoring tools, including this one. They are much slower than most commands, and would determine
+    /// the percentiles of a node that has little else to do.
+    private static final Pattern MONITORING =
+            Pattern.compile("(info|latency|cluster|config|client|slowlog|commandlog|hotkeys)(\\|.*)?");
 
     /// Calls of a command, and the time that they took.
     public record CommandTime(long calls, long us) {
@@ -45,7 +52,7 @@ public record Counters(
                 commands.put(name.substring(COMMAND.length()), commandTime(value));
             }
         });
-        return new Counters(System.nanoTime(), info, commands, latencies(node));
+        return new Counters(System.nanoTime(), info, commands, latencies(node.call(List.of("LATENCY", "HISTOGRAM"))));
     }
 
     /// The fields of INFO.
@@ -82,12 +89,16 @@ public record Counters(
         return new CommandTime(calls, us);
     }
 
-    /// The sum of the histograms of all commands. In the reply, each count includes the smaller buckets.
-    private static NavigableMap<Long, Long> latencies(RespClient node) {
+    /// The sum of the histograms of all commands except those for monitoring.
+    ///
+    /// @param reply the reply to LATENCY HISTOGRAM, in which each count includes the smaller buckets
+    static NavigableMap<Long, Long> latencies(@Nullable Object reply) {
         var counts = new TreeMap<Long, Long>();
-        if (node.call(List.of("LATENCY", "HISTOGRAM")) instanceof List<?> commands) {
+        if (reply instanceof List<?> commands) {
             for (int i = 1; i < commands.size(); i += 2) {
-                if (commands.get(i) instanceof List<?> fields && fields.getLast() instanceof List<?> buckets) {
+                if (!MONITORING.matcher(String.valueOf(commands.get(i - 1))).matches()
+                        && commands.get(i) instanceof List<?> fields
+                        && fields.getLast() instanceof List<?> buckets) {
                     long before = 0;
                     for (int j = 0; j + 1 < buckets.size(); j += 2) {
                         if (buckets.get(j) instanceof Long bound && buckets.get(j + 1) instanceof Long upTo) {

@@ -78,6 +78,8 @@ final class ConsoleApi {
             case "slots" -> NodeReports.slots(session, query.getOrDefault("by", "key-count"));
             case "command-docs" -> docs.json(session);
             case "keys" -> new KeyBrowser(session).find(query.getOrDefault("pattern", ""), query.get("cursor"));
+            case "element" ->
+                new KeyBrowser(session).element(query.getOrDefault("id", ""), query.getOrDefault("name", ""));
             case "key" -> new KeyBrowser(session).show(query.getOrDefault("id", ""), query.getOrDefault("from", ""));
             default -> throw new OperatorException("there is no page " + name);
         };

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyBrowser {
     private static final int TIMEOUT_MS = 5_000;
     private static final int FOUND_MAX = 100;
+    private static final int SCAN_KEYS = 500;
     private static final int PART = 100;
     private static final long PART_BYTES = 4 << 20;
     private static final String NO_ACCESS = "no access";
@@ -32,25 +33,35 @@ final class KeyBrowser {
     /// A search returns after this time, even if it has found nothing, and continues with the next request.
     private static final long SEARCH_NS = 500_000_000;
 
+    /// The cursor at the first key of the first shard.
+    private static final String START = "0-0";
+
     private final Session session;
 
     KeyBrowser(Session session) {
         this.session = session;
     }
 
-    /// The next keys that match. Masters that do not answer are left out.
+    /// The next keys that match, and roughly how many keys were `examined`. Masters that do not answer are left out. If
+    /// a key has exactly the wanted name, the first reply has only that key, because finding it needs no search.
     ///
     /// @param wanted a key prefix or, if it contains a `*`, a pattern as in SCAN
     /// @param cursor the cursor from the previous reply; null for the first keys
     JsonNode find(String wanted, @Nullable String cursor) {
         long beganNs = System.nanoTime();
         var masters = Nodes.masters(session.monitor.view());
-        var place = cursor == null ? new String[] {"0", "0"} : cursor.split("-", 2);
+        var place = (cursor == null ? START : cursor).split("-", 2);
         int shard = Integer.parseInt(place[0]);
         var position = place[1];
         var match = pattern(wanted);
         var root = Json.object();
         var list = root.putArray("keys");
+        var exact = cursor == null && !wanted.isEmpty() ? lookUp(wanted.getBytes(UTF_8)) : null;
+        if (exact != null) {
+            list.add(exact);
+            return root.put("cursor", START);
+        }
+        long examined = 0;
         while (shard < masters.size() && list.size() < FOUND_MAX && System.nanoTime() - beganNs < SEARCH_NS) {
             var view = session.monitor.view();
             if (view.status(masters.get(shard)) == null) {
@@ -60,11 +71,13 @@ final class KeyBrowser {
             }
             try (var resp = new RespClient(view.address(masters.get(shard)), session.credentials)) {
                 do {
-                    var reply = resp.callBytes(TIMEOUT_MS, words("SCAN", position, "MATCH", match, "COUNT", "500"));
+                    var reply = resp.callBytes(
+                            TIMEOUT_MS, words("SCAN", position, "MATCH", match, "COUNT", Integer.toString(SCAN_KEYS)));
                     if (!(reply instanceof List<?> parts && parts.getLast() instanceof List<?> keys)) {
                         throw new OperatorException(Replies.require(reply));
                     }
                     position = new String((byte[]) parts.getFirst(), US_ASCII);
+                    examined += SCAN_KEYS;
                     for (var key : keys) {
                         list.add(summary(resp, (byte[]) key));
                     }
@@ -77,7 +90,16 @@ final class KeyBrowser {
         if (shard < masters.size()) {
             root.put("cursor", shard + "-" + position);
         }
-        return root;
+        return root.put("examined", examined);
+    }
+
+    /// The key with this name; null if there is none, or if its master does not tell.
+    private @Nullable ObjectNode lookUp(byte[] key) {
+        try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
+            return number(resp, "EXISTS", key) > 0 ? summary(resp, key) : null;
+        } catch (OperatorException unknown) {
+            return null;
+        }
     }
 
     static String pattern(String wanted) {
@@ -118,6 +140,26 @@ final class KeyBrowser {
             }
             return root;
         }
+    }
+
+    /// One field of a hash, or one member of a set or sorted set, as `rows`; no rows if it does not exist.
+    JsonNode element(String id, String name) {
+        var key = KeyName.ofId(id);
+        var element = name.getBytes(UTF_8);
+        try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
+            var root = summary(resp, key);
+            switch (root.get("type").asText()) {
+                case "hash" -> pair(root, element, Replies.of(resp, "HGET", key, element));
+                case "zset" -> pair(root, element, Replies.of(resp, "ZSCORE", key, element));
+                case "set" -> rows(root, number(resp, "SISMEMBER", key, element) > 0 ? List.of(element) : List.of(), 1);
+                default -> throw new OperatorException("the key is no longer a hash, a set or a sorted set");
+            }
+            return root;
+        }
+    }
+
+    private static void pair(ObjectNode to, byte[] element, @Nullable Object value) {
+        rows(to, value == null ? List.of() : List.of(element, value), 2);
     }
 
     private static void text(RespClient resp, byte[] key, ObjectNode to) {

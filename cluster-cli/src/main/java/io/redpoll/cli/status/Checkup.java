@@ -180,8 +180,7 @@ public final class Checkup {
         });
         wellSince(
                 before,
-                "all %d sentinels agree on map version %d"
-                        .formatted(evidence.maps().size(), view.map().getVersion()));
+                "the sentinels agree on cluster map version " + view.map().getVersion());
     }
 
     private void nodes() {
@@ -236,7 +235,7 @@ public final class Checkup {
                         "Start the sentinels again, or repair the network between them and this node.");
             }
         }
-        wellSince(before, "every shard has one leader, the master of the map");
+        wellSince(before, "every shard has exactly one master");
     }
 
     private void withoutMaster(ShardEntry shard) {
@@ -263,7 +262,7 @@ public final class Checkup {
                         "node %s answers the sentinels, but not clients: %s".formatted(view.address(id), reason),
                         "A long command or script may block it: see SLOWLOG, and end a script with SCRIPT KILL."));
         evidence.refusals().values().forEach(reason -> problem("a check was refused by " + reason));
-        wellSince(before, "all nodes that run answer clients");
+        wellSince(before, "all running nodes answer clients");
     }
 
     private void limits() {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.redpoll.cli.activity.Counters.CommandTime;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,15 @@ class ActivityStatsTest {
         assertEquals(8, activity.value(Metric.P99));
         assertEquals(64, activity.value(Metric.P999));
         assertEquals(new CommandTime(200, 600), activity.commands().get("get"));
+    }
+
+    @Test
+    void monitoringCommandsDoNotCountInPercentiles() {
+        var slow = List.of("calls", 5L, "histogram_usec", List.of(4096L, 5L));
+        var fast = List.of("calls", 3L, "histogram_usec", List.of(1L, 2L, 8L, 3L));
+        assertEquals(
+                Map.of(1L, 2L, 8L, 1L),
+                Counters.latencies(List.of("info", slow, "get", fast, "latency|histogram", slow)));
     }
 
     @Test
