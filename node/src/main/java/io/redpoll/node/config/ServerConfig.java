@@ -17,6 +17,7 @@ import java.util.List;
 /// @param protectedMode `protected-mode`: without a password and without `bind`, only loopback is served
 /// @param ioThreads `io-threads`: the number of event loops; by default the number of cores minus one, because the
 ///     kernel's network code, the journal and replication need CPU time as well
+/// @param busyPollUs `busy-poll-microseconds`; 0 disables polling
 /// @param tcpBacklog `tcp-backlog`
 /// @param tcpKeepaliveSeconds `tcp-keepalive`; 0 disables it
 /// @param timeoutSeconds `timeout`: a connection is closed after being idle for this long; 0 means never
@@ -36,6 +37,7 @@ public record ServerConfig(
         List<String> bind,
         boolean protectedMode,
         int ioThreads,
+        int busyPollUs,
         int tcpBacklog,
         int tcpKeepaliveSeconds,
         int timeoutSeconds,
@@ -62,6 +64,7 @@ public record ServerConfig(
     static final Setting<Integer> IO_THREADS = ALL.number(
                     "io-threads", Math.max(1, Runtime.getRuntime().availableProcessors() - 1), 1, 128)
             .fixed();
+    static final Setting<Integer> BUSY_POLL = ALL.number("busy-poll-microseconds", 20, 0, 1000);
     static final Setting<Integer> TCP_BACKLOG =
             ALL.number("tcp-backlog", 511, 0, Integer.MAX_VALUE).fixed();
     static final Setting<Integer> TCP_KEEPALIVE = ALL.number("tcp-keepalive", 300, 0, Integer.MAX_VALUE);
@@ -115,6 +118,7 @@ public record ServerConfig(
                 config.get(BIND),
                 config.get(PROTECTED_MODE),
                 config.get(IO_THREADS),
+                config.get(BUSY_POLL),
                 config.get(TCP_BACKLOG),
                 config.get(TCP_KEEPALIVE),
                 config.get(TIMEOUT),

@@ -88,6 +88,11 @@ public final class ConfiguredLimits implements ServerLimits {
     }
 
     @Override
+    public int busyPollUs() {
+        return server.busyPollUs();
+    }
+
+    @Override
     public OutputLimits.Limit outputLimit(boolean isSubscriber) {
         return isSubscriber
                 ? server.outputLimits().pubsub()

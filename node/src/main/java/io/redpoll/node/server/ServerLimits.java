@@ -43,6 +43,11 @@ public interface ServerLimits extends ClientBudget.Limits {
         return 300;
     }
 
+    /// `busy-poll-microseconds`: how long an event loop polls for requests before it sleeps; 0 for not at all.
+    default int busyPollUs() {
+        return 0;
+    }
+
     /// `client-output-buffer-limit`: how much unread output a client may have.
     default OutputLimits.Limit outputLimit(boolean isSubscriber) {
         return isSubscriber ? OutputLimits.DEFAULT.pubsub() : OutputLimits.DEFAULT.normal();

@@ -1,0 +1,63 @@
+package io.redpoll.node.server;
+
+import io.netty.channel.SelectStrategy;
+import io.netty.util.IntSupplier;
+import io.redpoll.proto.time.MonotonicClock;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/// Lets an event loop poll its sockets for a few microseconds before it sleeps. Under load, the next request arrives
+/// within that time, so the kernel need not put the thread to sleep and wake it again.
+///
+/// Each time polling finds nothing, the loop skips twice as many polls as before. So polling costs almost nothing under
+/// a light load, or if the clients need the loop's core. Belongs to one event loop.
+final class BusyPolling implements SelectStrategy {
+    private static final int SKIPS_MAX = 256;
+
+    private final LongSupplier pollUs;
+    private final MonotonicClock clock;
+
+    /// How many polls are skipped after the next one that finds nothing.
+    private int backoff = 1;
+
+    private int skipsLeft;
+
+    /// @param pollUs returns how long to poll; 0 for not at all
+    BusyPolling(LongSupplier pollUs, MonotonicClock clock) {
+        this.pollUs = pollUs;
+        this.clock = clock;
+    }
+
+    /// Returns the number of sockets that are ready, or [#SELECT] if the loop should sleep.
+    @Override
+    public int calculateStrategy(IntSupplier readySockets, boolean hasTasks) throws Exception {
+        if (hasTasks) {
+            return readySockets.get();
+        }
+        if (skipsLeft > 0) {
+            skipsLeft--;
+            return SELECT;
+        }
+        long pollNs = TimeUnit.MICROSECONDS.toNanos(pollUs.getAsLong());
+        if (pollNs == 0) {
+            return SELECT;
+        }
+        // Sockets that are ready at once do not show whether waiting for one is worthwhile.
+        int ready = readySockets.get();
+        return ready > 0 ? ready : poll(readySockets, pollNs);
+    }
+
+    private int poll(IntSupplier readySockets, long pollNs) throws Exception {
+        long beganNs = clock.nowNs();
+        do {
+            int ready = readySockets.get();
+            if (ready > 0) {
+                backoff = Math.max(1, backoff / 2);
+                return ready;
+            }
+        } while (clock.nowNs() - beganNs < pollNs);
+        skipsLeft = backoff;
+        backoff = Math.min(SKIPS_MAX, backoff * 2);
+        return SELECT;
+    }
+}
