@@ -1,6 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
@@ -33,7 +34,7 @@ class RefusedMasterTest {
                 cluster.start();
                 var master = cluster.masterOf(0);
                 var replica = cluster.replicasOf(master).getFirst();
-                var directory = (List<?>) Wire.ask(replica, "CONFIG", "GET", "dir");
+                var directory = assertInstanceOf(List.class, Wire.ask(replica, "CONFIG", "GET", "dir"));
                 assertEquals(0, cluster.terminate(replica, PATIENCE));
                 addKey(Path.of(String.valueOf(directory.getLast()), "appendonlydir"));
                 cluster.restart(replica);
