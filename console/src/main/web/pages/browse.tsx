@@ -76,6 +76,9 @@ export function Browse(props: { isReadOnly: boolean }) {
       } while (found.length === 0 && next);
       setKeys((old) => [...old, ...found]);
     } catch (error) {
+      if (number !== latest.current) {
+        return;
+      }
       setFailure((error as Error).message);
     }
     setBusy(false);
@@ -230,7 +233,8 @@ function KeyValue(props: { id: string; isReadOnly: boolean; onDeleted: () => voi
   async function changeElement(request: { change: string }) {
     if (await change(request)) {
       const wasLast = request.change === "delete-element" && value?.length === 1 && value.type !== "stream";
-      await (wasLast ? props.onDeleted() : findElement());
+      setWanted("");
+      await (wasLast ? props.onDeleted() : load());
     }
   }
 

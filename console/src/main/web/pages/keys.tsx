@@ -159,18 +159,25 @@ function Scan(props: Shared & { path: keyof typeof SCANS; keys: number }) {
   const search = useSearch<ScannedKeys>((event) =>
     props.onChange((old) => ({ ...old, [path]: { ...event, at: Date.now() } })),
   );
+
+  function start() {
+    props.onChange((old) => ({ ...old, [path]: undefined }));
+    search.start(path);
+  }
+
+  const progress = `${count(found?.scanned ?? 0)} of ${count(props.keys)} keys`;
   return (
     <section>
       <div class="toolbar">
         <h2>{title}</h2>
-        <button type="button" onClick={search.isBusy ? search.stop : () => search.start(path)}>
+        <button type="button" onClick={search.isBusy ? search.stop : start}>
           {search.isBusy ? "Stop" : button}
         </button>
         {(search.isBusy || found) && (
           <span class="quiet" aria-live="polite">
-            {found?.done && !search.isBusy
-              ? `As of ${moment(found.at)}`
-              : `Only ${count(found?.scanned ?? 0)} of ${count(props.keys)} keys examined so far`}
+            {search.isBusy || !found
+              ? `${progress} examined so far`
+              : `As of ${moment(found.at)}${found.done ? "" : `, stopped after ${progress}`}`}
           </span>
         )}
       </div>

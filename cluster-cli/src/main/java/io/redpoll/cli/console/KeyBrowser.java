@@ -93,10 +93,17 @@ final class KeyBrowser {
         return root.put("examined", examined);
     }
 
-    /// The key with this name; null if there is none, or if its master does not tell.
+    /// The key with this name; null if there is none, or if its master does not answer or refuses the command.
     private @Nullable ObjectNode lookUp(byte[] key) {
-        try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
-            return number(resp, "EXISTS", key) > 0 ? summary(resp, key) : null;
+        var view = session.monitor.view();
+        try {
+            var master = Nodes.masterIdOf(view, key);
+            if (view.status(master) == null) {
+                return null;
+            }
+            try (var resp = new RespClient(view.address(master), session.credentials)) {
+                return number(resp, "EXISTS", key) > 0 ? summary(resp, key) : null;
+            }
         } catch (OperatorException unknown) {
             return null;
         }
@@ -149,10 +156,11 @@ final class KeyBrowser {
         try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = summary(resp, key);
             switch (root.get("type").asText()) {
+                case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
                 case "hash" -> pair(root, element, Replies.of(resp, "HGET", key, element));
                 case "zset" -> pair(root, element, Replies.of(resp, "ZSCORE", key, element));
                 case "set" -> rows(root, number(resp, "SISMEMBER", key, element) > 0 ? List.of(element) : List.of(), 1);
-                default -> throw new OperatorException("the key is no longer a hash, a set or a sorted set");
+                default -> throw new OperatorException("the key was deleted, or has another type now");
             }
             return root;
         }

@@ -30,11 +30,16 @@ final class Nodes {
     }
 
     static NodeAddress masterOf(ClusterView view, byte[] key) {
+        return view.address(masterIdOf(view, key));
+    }
+
+    /// Like [#masterOf], but returns the master's id.
+    static String masterIdOf(ClusterView view, byte[] key) {
         int slot = JedisClusterCRC16.getSlot(key);
         return view.map().getShardsList().stream()
                 .filter(shard -> SlotRanges.of(shard.getSlotsList()).get(slot))
                 .findFirst()
-                .map(shard -> view.address(shard.getMaster()))
+                .map(shard -> shard.getMaster())
                 .orElseThrow(() -> new OperatorException("slot " + slot + " has no master"));
     }
 }

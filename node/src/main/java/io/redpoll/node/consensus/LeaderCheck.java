@@ -76,7 +76,7 @@ public final class LeaderCheck {
     private String advice(Leader leader) {
         return isInCluster
                 ? "To follow this master anyway, stop this node, save the data if you need it, and start the node with an empty directory"
-                : "REPLICAOF %s %d here discards it; REPLICAOF NO ONE here makes this node the master"
+                : "REPLICAOF %s %d here discards the data; REPLICAOF NO ONE here makes this node the master"
                         .formatted(leader.host(), leader.port());
     }
 

@@ -10,7 +10,9 @@ import java.util.function.LongSupplier;
 /// within that time, so the kernel need not put the thread to sleep and wake it again.
 ///
 /// Each time polling finds nothing, the loop skips twice as many polls as before. So polling costs almost nothing under
-/// a light load, or if the clients need the loop's core. Belongs to one event loop.
+/// a light load, or if the clients need the loop's core. A task that another thread submits during a poll waits until
+/// the
+/// poll ends. Belongs to one event loop.
 final class BusyPolling implements SelectStrategy {
     private static final int SKIPS_MAX = 256;
 
@@ -42,7 +44,7 @@ final class BusyPolling implements SelectStrategy {
         if (pollNs == 0) {
             return SELECT;
         }
-        // Sockets that are ready at once do not show whether waiting for one is worthwhile.
+        // If a socket is ready at once, polling was not needed, so the backoff stays as it is.
         int ready = readySockets.get();
         return ready > 0 ? ready : poll(readySockets, pollNs);
     }

@@ -53,7 +53,7 @@ class BusyPollingTest {
     }
 
     @Test
-    void tasksDoNotWaitForPolling() throws Exception {
+    void aLoopWithTasksDoesNotPoll() throws Exception {
         assertEquals(0, polling.calculateStrategy(() -> readyAt(Long.MAX_VALUE), true));
         assertEquals(1, polledUs);
     }
