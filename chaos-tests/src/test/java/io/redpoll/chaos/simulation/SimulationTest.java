@@ -48,8 +48,6 @@ class SimulationTest {
                 "%d acknowledged appends, %d epochs, %d power failures of all nodes, %d of them during a write%n",
                 acknowledged, epochs, powerFailures, powerFailuresInWrites);
         assertEquals(List.of(), failures);
-        if (chosen == null) {
-            assertTrue(acknowledged > epochs && epochs > 0, acknowledged + " appends in " + epochs + " epochs");
-        }
+        assertTrue(acknowledged > epochs && epochs > 0, acknowledged + " appends in " + epochs + " epochs");
     }
 }

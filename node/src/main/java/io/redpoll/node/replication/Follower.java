@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 /// follower and read its state for INFO. The executor's thread never takes a lock that [ShardMember] holds while it
 /// waits in [#stop()].
 ///
+/// The class is long, because connecting, synchronizing and applying all change the state of the same stream.
 /// [LeaderCheck] decides which leaders are refused.
 final class Follower implements MasterLink {
     private static final Logger LOG = Logger.getLogger(Follower.class.getName());

@@ -11,8 +11,7 @@ import java.util.function.LongSupplier;
 ///
 /// Each time polling finds nothing, the loop skips twice as many polls as before. So polling costs almost nothing under
 /// a light load, or if the clients need the loop's core. A task that another thread submits during a poll waits until
-/// the
-/// poll ends. Belongs to one event loop.
+/// the poll ends. Belongs to one event loop.
 final class BusyPolling implements SelectStrategy {
     private static final int SKIPS_MAX = 256;
 
