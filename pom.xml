@@ -19,8 +19,8 @@
         <module>console</module>
         <module>cluster-cli</module>
         <module>deploy</module>
-        <module>chaos-tests</module>
         <module>benchmarks</module>
+        <module>chaos-tests</module>
     </modules>
 
     <properties>
@@ -67,9 +67,13 @@
         <assembly-plugin.version>3.8.0</assembly-plugin.version>
         <exec-plugin.version>3.6.2</exec-plugin.version>
         <enforcer.version>3.7.0</enforcer.version>
+        <jacoco.version>0.8.16</jacoco.version>
 
-        <!-- more options for the JVMs that run tests -->
-        <tests.jvm/>
+        <!-- Tests are short, so the optimizing JIT compiler (C2) would cost more time than it saves. -->
+        <tests.jit>-XX:TieredStopAtLevel=1</tests.jit>
+        <tests.agent/>
+        <maven.build.timestamp.format>yyyyMMdd-HHmmss-SSS</maven.build.timestamp.format>
+        <skipped.tests>${maven.multiModuleProjectDirectory}/target/skipped-tests/${maven.build.timestamp}</skipped.tests>
     </properties>
 
     <dependencyManagement>
@@ -359,35 +363,16 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-compiler-plugin</artifactId>
                 <version>${compiler-plugin.version}</version>
-                <configuration>
-                    <!-- FutureReturnValueIgnored: Netty's channels return a future from every call, mostly for nobody -->
-                    <compilerArgs>
-                        <arg>-XDcompilePolicy=simple</arg>
-                        <arg>--should-stop=ifError=FLOW</arg>
-                        <arg>-Xlint:all,-processing,-restricted,-serial,-classfile,-requires-automatic</arg>
-                        <arg>-Werror</arg>
-                        <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:StringConcatToTextBlock:OFF -Xep:NotJavadoc:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AvoidObjectArrays:OFF</arg>
-                    </compilerArgs>
-                    <annotationProcessorPaths>
-                        <path>
-                            <groupId>com.google.errorprone</groupId>
-                            <artifactId>error_prone_core</artifactId>
-                            <version>${errorprone.version}</version>
-                        </path>
-                        <path>
-                            <groupId>com.uber.nullaway</groupId>
-                            <artifactId>nullaway</artifactId>
-                            <version>${nullaway.version}</version>
-                        </path>
-                    </annotationProcessorPaths>
-                </configuration>
             </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-surefire-plugin</artifactId>
                 <version>${surefire.version}</version>
                 <configuration>
-                    <argLine>${tests.jvm} -XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.noUnsafe=false -Dio.netty.allocator.disableThreadLocalMagazinesOnLowMemory=false</argLine>
+                    <argLine>@{tests.agent} ${tests.jit} -XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.noUnsafe=false -Dio.netty.allocator.disableThreadLocalMagazinesOnLowMemory=false</argLine>
+                    <systemPropertyVariables>
+                        <skipped.tests>${skipped.tests}</skipped.tests>
+                    </systemPropertyVariables>
                     <trimStackTrace>false</trimStackTrace>
                     <properties>
                         <!-- a test that hangs fails -->
@@ -410,37 +395,105 @@
                         </includes>
                     </java>
                 </configuration>
-                <executions>
-                    <execution>
-                        <phase>validate</phase>
-                        <goals>
-                            <goal>check</goal>
-                        </goals>
-                    </execution>
-                </executions>
             </plugin>
         </plugins>
     </build>
 
     <profiles>
-        <!-- For bin/test: neither slow tests nor checks. A directory of its own, so that `verify` checks every file. -->
+        <!-- The analysers: with -Dtier=ci or -Dtier=full. They see only what is compiled, so begin with `clean`. -->
         <profile>
-            <id>quick</id>
-            <properties>
-                <excludedGroups>slow</excludedGroups>
-                <tests.jvm>-XX:TieredStopAtLevel=1</tests.jvm>
-                <spotless.check.skip>true</spotless.check.skip>
-            </properties>
+            <id>analysers</id>
+            <activation>
+                <property>
+                    <name>tier</name>
+                </property>
+            </activation>
             <build>
-                <directory>target/quick/target</directory>
                 <plugins>
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-compiler-plugin</artifactId>
                         <configuration>
-                            <compilerArgs combine.self="override"/>
-                            <annotationProcessorPaths combine.self="override"/>
+                            <!-- FutureReturnValueIgnored: Netty's channels return a future from every call, mostly for nobody -->
+                            <compilerArgs>
+                                <arg>-XDcompilePolicy=simple</arg>
+                                <arg>--should-stop=ifError=FLOW</arg>
+                                <arg>-Xlint:all,-processing,-restricted,-serial,-classfile,-requires-automatic</arg>
+                                <arg>-Werror</arg>
+                                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:StringConcatToTextBlock:OFF -Xep:NotJavadoc:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AvoidObjectArrays:OFF</arg>
+                            </compilerArgs>
+                            <annotationProcessorPaths>
+                                <path>
+                                    <groupId>com.google.errorprone</groupId>
+                                    <artifactId>error_prone_core</artifactId>
+                                    <version>${errorprone.version}</version>
+                                </path>
+                                <path>
+                                    <groupId>com.uber.nullaway</groupId>
+                                    <artifactId>nullaway</artifactId>
+                                    <version>${nullaway.version}</version>
+                                </path>
+                            </annotationProcessorPaths>
                         </configuration>
+                    </plugin>
+                    <plugin>
+                        <groupId>com.diffplug.spotless</groupId>
+                        <artifactId>spotless-maven-plugin</artifactId>
+                        <executions>
+                            <execution>
+                                <phase>validate</phase>
+                                <goals>
+                                    <goal>check</goal>
+                                </goals>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
+        </profile>
+        <!-- For bin/test. A directory of its own, so that it can run while a cluster uses the built programs. -->
+        <profile>
+            <id>quick</id>
+            <properties>
+                <excludedGroups>slow</excludedGroups>
+            </properties>
+            <build>
+                <directory>target/quick/target</directory>
+            </build>
+        </profile>
+        <!-- Reports the code that the tests of each module run, in its target/site/jacoco. -->
+        <profile>
+            <id>coverage</id>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.jacoco</groupId>
+                        <artifactId>jacoco-maven-plugin</artifactId>
+                        <version>${jacoco.version}</version>
+                        <configuration>
+                            <propertyName>tests.agent</propertyName>
+                        </configuration>
+                        <executions>
+                            <execution>
+                                <id>record</id>
+                                <goals>
+                                    <goal>prepare-agent</goal>
+                                </goals>
+                                <configuration>
+                                    <includes>io.redpoll.*</includes>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>report</id>
+                                <goals>
+                                    <goal>report</goal>
+                                </goals>
+                                <configuration>
+                                    <!-- generated from the .proto files -->
+                                    <excludes>io/redpoll/proto/rpc/**</excludes>
+                                </configuration>
+                            </execution>
+                        </executions>
                     </plugin>
                 </plugins>
             </build>

@@ -1,13 +1,12 @@
 package io.redpoll.chaos;
 
 import io.redpoll.chaos.cluster.LocalServers;
-import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/// Provides a test with servers of its own, which are stopped and deleted when it ends.
-public final class ServersOfATest implements ParameterResolver, AfterEachCallback {
+/// Provides a test with servers of its own, which are stopped when it ends.
+public final class ServersOfATest implements ParameterResolver {
     private static final ExtensionContext.Namespace SPACE = ExtensionContext.Namespace.create(ServersOfATest.class);
 
     /// Lets the constructor of a test class take the servers, too.
@@ -30,13 +29,5 @@ public final class ServersOfATest implements ParameterResolver, AfterEachCallbac
     private static String name(ExtensionContext context) {
         return context.getRequiredTestClass().getSimpleName() + "."
                 + context.getRequiredTestMethod().getName();
-    }
-
-    @Override
-    public void afterEach(ExtensionContext context) {
-        var servers = context.getStore(SPACE).get(LocalServers.class, LocalServers.class);
-        if (servers != null && context.getExecutionException().isPresent()) {
-            servers.failed();
-        }
     }
 }

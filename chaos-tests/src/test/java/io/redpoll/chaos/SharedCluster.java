@@ -8,11 +8,10 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
-import org.junit.jupiter.api.extension.TestWatcher;
 
 /// Provides tests with a shared cluster of three masters and three replicas. It is started for the first test that
 /// needs it, checked before each test, and stopped after the last.
-public final class SharedCluster implements ParameterResolver, BeforeEachCallback, TestWatcher {
+public final class SharedCluster implements ParameterResolver, BeforeEachCallback {
     private static final ExtensionContext.Namespace SPACE = ExtensionContext.Namespace.create(SharedCluster.class);
     private static final Duration HEALTH = Duration.ofSeconds(60);
 
@@ -30,7 +29,6 @@ public final class SharedCluster implements ParameterResolver, BeforeEachCallbac
             try {
                 cluster.start();
             } catch (Exception | AssertionError e) {
-                cluster.failed();
                 cluster.close();
                 failure = e;
             }
@@ -68,10 +66,5 @@ public final class SharedCluster implements ParameterResolver, BeforeEachCallbac
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         return started(context).cluster();
-    }
-
-    @Override
-    public void testFailed(ExtensionContext context, @Nullable Throwable cause) {
-        started(context).cluster.failed();
     }
 }

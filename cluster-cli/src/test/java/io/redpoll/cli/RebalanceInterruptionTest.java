@@ -1,5 +1,6 @@
 package io.redpoll.cli;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringReader;
@@ -191,6 +193,7 @@ class RebalanceInterruptionTest {
     }
 
     @Test
+    @Needs(PROCESS)
     void aCommandThatIsInterruptedStopsItsMigrations() throws Exception {
         var command = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -1,29 +1,26 @@
 package io.redpoll.lua;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /// Random programs have the same results, interpreted and compiled, as on a redis-server, if one is installed. For more
 /// or other programs: `-Dprograms=100000 -Dseed=5000`.
 final class DifferentialTest {
     private static final int PROGRAMS = Integer.getInteger("programs", 200);
-    private static final long SEED = Long.getLong("seed", 1);
+    private static final long SEED = Seed.get();
 
     /// The result of `pcall()` without arguments, in Lua 5.1 and here. Redis 7.0.15 instead calls whatever is in memory
     /// beyond its stack, so it crashes or returns false.
     private static final String CALL_OF_NOTHING = "bad argument #1 to 'pcall' (value expected)";
 
-    static boolean hasRedis() {
-        return RedisServer.isInstalled();
-    }
-
     @Test
-    @EnabledIf("hasRedis")
+    @Needs(REAL_SERVER)
     void randomProgramsGiveWhatTheyGiveOnRedis() throws IOException, InterruptedException {
         var forms = Scripts.Form.values();
         long seed = SEED;

@@ -2,6 +2,7 @@ package io.redpoll.lua;
 
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
+import io.redpoll.testing.Seed;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,8 +82,8 @@ final class ParserFuzzTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
-    void tokensInAnyOrder(long seed) {
-        var random = new Random(seed);
+    void tokensInAnyOrder(long round) {
+        var random = new Random(Seed.of(round));
         for (int i = 0; i < TEXTS; i++) {
             var text = new StringBuilder();
             for (int n = random.nextInt(40); n > 0; n--) {
@@ -94,10 +95,11 @@ final class ParserFuzzTest {
 
     @ParameterizedTest
     @ValueSource(longs = {3, 4})
-    void programsWithDamage(long seed) {
-        var random = new Random(seed);
+    void programsWithDamage(long round) {
+        var random = new Random(Seed.of(round));
         for (int i = 0; i < TEXTS / 10; i++) {
-            byte[] text = LuaString.of(RandomProgram.of(seed * TEXTS + i)).toByteArray();
+            byte[] text =
+                    LuaString.of(RandomProgram.of(Seed.of(round * TEXTS + i))).toByteArray();
             for (int n = 1 + random.nextInt(5); n > 0; n--) {
                 text[random.nextInt(text.length)] = (byte) random.nextInt(256);
             }
@@ -107,8 +109,8 @@ final class ParserFuzzTest {
 
     @ParameterizedTest
     @ValueSource(longs = {5, 6})
-    void anyBytes(long seed) {
-        var random = new Random(seed);
+    void anyBytes(long round) {
+        var random = new Random(Seed.of(round));
         for (int i = 0; i < TEXTS; i++) {
             byte[] text = new byte[random.nextInt(60)];
             random.nextBytes(text);

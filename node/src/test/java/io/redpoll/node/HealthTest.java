@@ -1,11 +1,13 @@
 package io.redpoll.node;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.proto.net.LoopWatch;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -140,7 +142,7 @@ class HealthTest {
     }
 
     @Test
-    @Tag("slow")
+    @Needs(PROCESS)
     void aNodeThatEndsIsNotReadyAndStaysTheMaster() throws Exception {
         Files.createDirectories(directory.resolve("replica"));
         try (var master = new NodeProcess(directory, "--metrics-port", "" + port, "--shutdown-timeout", "600");

@@ -7,8 +7,11 @@ import io.redpoll.node.journal.Disk;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.net.LoopWatch;
 import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.testing.Need;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.SkippedTests;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,7 +23,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The servers for tests: nodes in this process and, if it is installed, a real redis-server. Shared ones are started
+/// The servers for tests: nodes in this process and a real redis-server. Shared ones are started
 /// at their first use and run until the process ends.
 public final class TestServers {
     /// The virtual address space that each node reserves. One test JVM creates hundreds of nodes, and never releases
@@ -100,6 +103,16 @@ public final class TestServers {
         } catch (ConfigFileException e) {
             throw new IllegalArgumentException(e.report(), e);
         }
+    }
+
+    /// The ports of the shared servers that must give the same replies: a redis-server, if the tier has one, and a
+    /// node.
+    public static List<Integer> ports() {
+        if (Tier.current().includes(Tier.CI)) {
+            return List.of(redisPort(), nodePort());
+        }
+        SkippedTests.add("the second run of each Transcript, which checks its replies", "needs " + Need.REAL_SERVER);
+        return List.of(nodePort());
     }
 
     /// The port of a redis-server with default settings, shared by all tests.

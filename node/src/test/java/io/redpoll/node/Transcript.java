@@ -3,7 +3,6 @@ package io.redpoll.node;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.redpoll.testing.Await;
-import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -40,12 +39,11 @@ public final class Transcript {
         this.protocol = protocol;
     }
 
-    /// Runs the dialogue with one of our nodes and, if one is installed, with a redis-server. Both must reply the same.
+    /// Runs the dialogue with one of our nodes and, if the tier has one, with a redis-server. Both must reply the same.
     public static void transcript(String text) {
-        if (RedisServer.isInstalled()) {
-            hold(text, "redis-server", TestServers.redisPort());
+        for (int port : TestServers.ports()) {
+            hold(text, port == TestServers.nodePort() ? "our node" : "redis-server", port);
         }
-        hold(text, "our node", TestServers.nodePort());
     }
 
     /// Runs the dialogue with one of our nodes only, for commands that redis-server 7.0 does not have, or that

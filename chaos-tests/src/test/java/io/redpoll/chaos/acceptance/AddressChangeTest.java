@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.chaos.ServersOfATest;
@@ -11,6 +12,7 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,14 +20,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// Clusters without sentinel processes, in which the machines get new IP addresses, as containers do. Only the host
 /// names stay the same.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs(CLUSTER)
 class AddressChangeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int NODES = 3;

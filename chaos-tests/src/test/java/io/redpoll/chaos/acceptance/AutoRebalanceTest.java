@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.chaos.ServersOfATest;
@@ -10,16 +11,16 @@ import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// `cluster-auto-rebalance`: sentinels move slots to a new shard.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs(CLUSTER)
 class AutoRebalanceTest {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final long KEYS = 2_000;

@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,6 +11,7 @@ import io.redpoll.chaos.cluster.ClusterServer.Kind;
 import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -20,13 +22,12 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// Invalid configurations and files: a node says what is wrong and where, and exits with an error.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs(PROCESS)
 class BadInputTest {
     private static final Duration WITHIN = Duration.ofSeconds(30);
 

@@ -3,6 +3,7 @@ package io.redpoll.chaos.acceptance;
 import static io.redpoll.chaos.cluster.Chart.object;
 import static io.redpoll.chaos.cluster.Chart.objects;
 import static io.redpoll.chaos.cluster.Chart.rendered;
+import static io.redpoll.testing.Need.OTHER_PROGRAMS;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.chaos.cluster.Chart;
 import io.redpoll.chaos.cluster.Programs;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
@@ -23,16 +25,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// The Helm chart in `deploy/chart`, and the files for `kubectl apply -k deploy/kubernetes`.
-@EnabledIf(value = "io.redpoll.chaos.cluster.Chart#hasHelm", disabledReason = "helm is not installed")
+@Needs(OTHER_PROGRAMS)
 class ChartTest {
     private static final Path DEPLOY = Programs.home().resolve("deploy");
     private static final Path CHART = Chart.DIRECTORY;
@@ -231,7 +231,6 @@ class ChartTest {
 
     @ParameterizedTest
     @MethodSource("examples")
-    @Tag("slow")
     void podsUseOptionsThatClusterCliHas(Path values) throws IOException {
         for (var object : objects(rendered("--values", values.toString()))) {
             for (var arguments : object.findValues("args")) {

@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.OTHER_PROGRAMS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.lettuce.core.KeyValue;
@@ -7,6 +8,7 @@ import io.lettuce.core.cluster.RedisClusterClient;
 import io.redpoll.chaos.SharedCluster;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.Programs;
+import io.redpoll.testing.Needs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +16,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Response;
@@ -73,7 +74,7 @@ class ClusterClientsTest {
     }
 
     @Test
-    @EnabledIf("io.redpoll.chaos.cluster.Programs#hasRedisPy")
+    @Needs(OTHER_PROGRAMS)
     void redisPy(ClusterUnderTest cluster) {
         var seed = cluster.nodes().getLast();
         var outcome =

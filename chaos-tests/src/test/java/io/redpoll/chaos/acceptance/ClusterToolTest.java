@@ -1,5 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,6 +15,7 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,16 +23,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// Every command of `redis-cli --cluster`, on nodes without sentinel processes. After each step, `check` finds nothing,
 /// and every key is on the node that serves it. `-Dcluster.tool=valkey-cli` runs the test with another program.
 @ExtendWith(ServersOfATest.class)
-@EnabledIf("hasPrograms")
-@Tag("slow")
+@Needs({CLUSTER, REAL_SERVER})
 class ClusterToolTest {
     private static final String TOOL = System.getProperty("cluster.tool", "redis-cli");
     private static final Duration STEP = Duration.ofMinutes(4);
@@ -56,10 +56,6 @@ class ClusterToolTest {
         newMaster = node();
         newReplica = node();
         masters = List.of(first, second, third);
-    }
-
-    static boolean hasPrograms() {
-        return Programs.hasRedisCli() && RedisServer.isInstalled();
     }
 
     /// A node with a configuration file, because `set-timeout` rewrites it.

@@ -1,7 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.Programs;
@@ -42,14 +42,11 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
     public void beforeAll(ExtensionContext context) throws IOException {
         var chromium = Programs.find("chromium");
         var driver = Programs.find("chromedriver");
-        assumeTrue(
-                chromium.isPresent() && driver.isPresent(),
-                "needs Chromium (Debian: apt install chromium chromium-driver)");
-        assumeTrue(
+        assertTrue(
                 Files.exists(Programs.home().resolve("console/target/pages/index.html")),
                 "the console was built without its pages");
-        System.setProperty("webdriver.chrome.driver", driver.get().toString());
-        var options = new ChromeOptions().setBinary(chromium.get().toString());
+        System.setProperty("webdriver.chrome.driver", driver.toString());
+        var options = new ChromeOptions().setBinary(chromium.toString());
         options.addArguments("--headless=new", "--disable-gpu", "--disable-background-networking");
         options.addArguments("--disable-component-update", "--disable-sync", "--no-first-run");
         if (System.getProperty("user.name").equals("root")) {

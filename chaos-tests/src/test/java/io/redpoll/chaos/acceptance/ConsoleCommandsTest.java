@@ -13,15 +13,16 @@ import static io.redpoll.chaos.acceptance.ConsoleBrowser.page;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.search;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.takePictures;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.type;
+import static io.redpoll.testing.Need.BROWSER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.chaos.SharedCluster;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.openqa.selenium.By;
@@ -29,7 +30,7 @@ import org.openqa.selenium.Keys;
 
 /// The pages of the console that send and show commands, and change elements.
 @ExtendWith({ConsoleBrowser.class, SharedCluster.class})
-@Tag("slow")
+@Needs(BROWSER)
 class ConsoleCommandsTest {
     /// Sends a command to the master of its key, which is the second word.
     private static String ask(ClusterUnderTest cluster, String... words) throws IOException {

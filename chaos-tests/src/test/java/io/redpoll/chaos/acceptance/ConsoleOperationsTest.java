@@ -13,19 +13,20 @@ import static io.redpoll.chaos.acceptance.ConsoleBrowser.open;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.set;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.takePictures;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.type;
+import static io.redpoll.testing.Need.BROWSER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +36,7 @@ import org.openqa.selenium.WebElement;
 
 /// The operations of the console, and the pages that need a cluster without the keys of other tests.
 @ExtendWith(ConsoleBrowser.class)
-@Tag("slow")
+@Needs(BROWSER)
 class ConsoleOperationsTest {
     @SuppressWarnings("NullAway.Init") // before all tests
     private static LocalProcesses cluster;

@@ -14,6 +14,7 @@ import static io.redpoll.chaos.acceptance.ConsoleBrowser.set;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.stopConsole;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.takePictures;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.type;
+import static io.redpoll.testing.Need.BROWSER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,6 +25,7 @@ import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -35,7 +37,6 @@ import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,7 +49,7 @@ import redis.clients.jedis.util.JedisClusterCRC16;
 
 /// The console in a real browser, with a real cluster.
 @ExtendWith({ConsoleBrowser.class, SharedCluster.class})
-@Tag("slow")
+@Needs(BROWSER)
 class ConsoleTest {
     private static final String READ_ONLY = "the console was started with --read-only";
 

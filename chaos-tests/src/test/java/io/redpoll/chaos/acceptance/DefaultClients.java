@@ -57,12 +57,8 @@ final class DefaultClients implements AutoCloseable {
     void start() throws IOException {
         Stream.<Runnable>of(this::jedis, this::lettuce)
                 .forEach(client -> threads.add(CompletableFuture.runAsync(client, Thread.ofPlatform()::start)));
-        if (Programs.hasRedisPy()) {
-            start("/usr/bin/python3", "resharding.py");
-        }
-        if (ApplicationsTest.hasNodePackage("ioredis")) {
-            start("node", "resharding.mjs");
-        }
+        start("/usr/bin/python3", "resharding.py");
+        start("node", "resharding.mjs");
         Await.until(
                 "the Java clients have finished a round",
                 PATIENCE,

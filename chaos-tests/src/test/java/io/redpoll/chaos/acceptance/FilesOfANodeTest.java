@@ -1,5 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.PROCESS;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,17 +11,17 @@ import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// Commands for the files of a node that is not running.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs({PROCESS, REAL_SERVER})
 class FilesOfANodeTest {
     private static final Duration WITHIN = Duration.ofMinutes(1);
     private static final String[] TIMED = {"--appendonly", "yes", "--aof-timestamp-enabled", "yes"};
@@ -58,11 +60,9 @@ class FilesOfANodeTest {
         var checked = cli("aof", "check", data.toString());
         assertEquals(0, checked.code(), checked.output());
         assertTrue(checked.output().contains("1 keys in the base, 2 commands in 1 increments"), checked.output());
-        if (Programs.isInstalled("redis-check-aof")) {
-            var manifest = data.resolve("appendonlydir/appendonly.aof.manifest");
-            var redis = Programs.run(WITHIN, "redis-check-aof", manifest.toString());
-            assertEquals(0, redis.code(), redis.output());
-        }
+        var manifest = data.resolve("appendonlydir/appendonly.aof.manifest");
+        var redis = Programs.run(WITHIN, "redis-check-aof", manifest.toString());
+        assertEquals(0, redis.code(), redis.output());
 
         var copy = servers.directory().resolve("copy");
         var made = cli("aof", "truncate", "--at", "@" + good, "--to", copy.toString(), data.toString());

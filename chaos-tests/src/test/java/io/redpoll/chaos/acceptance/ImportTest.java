@@ -1,5 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +11,7 @@ import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,22 +22,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// `cluster-cli import` copies the data of a real redis-server.
 @ExtendWith(ServersOfATest.class)
-@EnabledIf("hasRedis")
-@Tag("slow")
+@Needs({CLUSTER, REAL_SERVER})
 class ImportTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String LATER = "4102444800000";
-
-    static boolean hasRedis() {
-        return RedisServer.isInstalled();
-    }
 
     private static RedisServer redis(LocalServers servers) throws IOException {
         var directory = Files.createDirectory(servers.directory().resolve("redis"));

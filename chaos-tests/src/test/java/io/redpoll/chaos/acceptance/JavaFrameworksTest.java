@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.chaos.ServersOfATest;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalServers;
+import io.redpoll.testing.Needs;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.redisson.Redisson;
@@ -32,7 +33,7 @@ import org.springframework.data.redis.core.script.DefaultRedisScript;
 
 /// Redisson and Spring Data Redis, whose locks, limiters and templates use scripts, with one of our nodes.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs(PROCESS)
 class JavaFrameworksTest {
     private static RedissonClient redisson(ClusterServer node) {
         var config = new Config();

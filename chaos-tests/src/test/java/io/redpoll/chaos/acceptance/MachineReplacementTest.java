@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -10,17 +11,17 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// Clusters without sentinel processes whose machines are replaced one after the other, until all are new.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs(CLUSTER)
 class MachineReplacementTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

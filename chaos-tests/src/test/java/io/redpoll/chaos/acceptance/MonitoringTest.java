@@ -1,9 +1,10 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.OTHER_PROGRAMS;
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -12,6 +13,7 @@ import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -31,7 +33,6 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +40,7 @@ import org.yaml.snakeyaml.Yaml;
 
 /// The dashboard and the alerts in `deploy/monitoring`: real nodes and a real sentinel have every metric that they use.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs({PROCESS, OTHER_PROGRAMS})
 class MonitoringTest {
     private static final Path MONITORING = Programs.home().resolve("deploy/monitoring");
     private static final Path COMPOSE = Programs.home().resolve("deploy/compose");
@@ -198,7 +199,6 @@ class MonitoringTest {
     }
 
     private static void promtool(String... arguments) {
-        assumeTrue(Programs.isInstalled("promtool"), "promtool is not installed (Debian: prometheus)");
         var outcome = Programs.run(
                 LIMIT,
                 Stream.concat(Stream.of("promtool"), Stream.of(arguments)).toArray(String[]::new));

@@ -1,5 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,26 +12,21 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// Clusters as in every Redis tutorial: nodes with `cluster-enabled yes`, no sentinels, and redis-cli.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs({CLUSTER, REAL_SERVER})
 class PlainNodesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int FOO = 12182;
-
-    static boolean hasRedisCli() {
-        return Programs.isInstalled("redis-cli");
-    }
 
     private static ClusterServer node(LocalServers servers) {
         return servers.addNode(List.of("--cluster-enabled", "yes", "--appendonly", "yes"));
@@ -64,7 +61,6 @@ class PlainNodesTest {
     }
 
     @Test
-    @EnabledIf("hasRedisCli")
     void sixNodesAndRedisCliMakeACluster(LocalServers servers) throws Exception {
         var nodes = new ArrayList<ClusterServer>();
         for (int i = 0; i < 6; i++) {

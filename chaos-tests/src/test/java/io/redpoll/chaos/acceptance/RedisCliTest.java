@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,18 +8,16 @@ import io.redpoll.chaos.SharedCluster;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.Programs;
+import io.redpoll.testing.Needs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// redis-cli against a cluster.
 @ExtendWith(SharedCluster.class)
-@EnabledIf("io.redpoll.chaos.cluster.Programs#hasRedisCli")
-@Tag("slow")
+@Needs(REAL_SERVER)
 class RedisCliTest {
     private static final Duration WITHIN = Duration.ofSeconds(20);
 

@@ -1,23 +1,24 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A replica in a cluster has a key from an edited file, and refuses its empty master. The operator does what the log
 /// advises.
-@Tag("slow")
+@Needs(CLUSTER)
 class RefusedMasterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -30,31 +31,26 @@ class RefusedMasterTest {
     @Test
     void theReplicaKeepsItsKeyAndFollowsWithAnEmptyDirectory() throws Exception {
         try (var cluster = new LocalProcesses("refused", 1)) {
-            try {
-                cluster.start();
-                var master = cluster.masterOf(0);
-                var replica = cluster.replicasOf(master).getFirst();
-                var directory = assertInstanceOf(List.class, Wire.ask(replica, "CONFIG", "GET", "dir"));
-                assertEquals(0, cluster.terminate(replica, PATIENCE));
-                addKey(Path.of(String.valueOf(directory.getLast()), "appendonlydir"));
-                cluster.restart(replica);
+            cluster.start();
+            var master = cluster.masterOf(0);
+            var replica = cluster.replicasOf(master).getFirst();
+            var directory = assertInstanceOf(List.class, Wire.ask(replica, "CONFIG", "GET", "dir"));
+            assertEquals(0, cluster.terminate(replica, PATIENCE));
+            addKey(Path.of(String.valueOf(directory.getLast()), "appendonlydir"));
+            cluster.restart(replica);
 
-                Await.until(
-                        "the log says what to do",
-                        PATIENCE,
-                        () -> cluster.log(replica).contains("start the node with an empty directory"));
-                assertEquals(1L, Wire.ask(replica, "DBSIZE"));
+            Await.until(
+                    "the log says what to do",
+                    PATIENCE,
+                    () -> cluster.log(replica).contains("start the node with an empty directory"));
+            assertEquals(1L, Wire.ask(replica, "DBSIZE"));
 
-                cluster.kill(replica);
-                cluster.loseData(replica);
-                cluster.restart(replica);
-                cluster.awaitHealth(PATIENCE);
+            cluster.kill(replica);
+            cluster.loseData(replica);
+            cluster.restart(replica);
+            cluster.awaitHealth(PATIENCE);
 
-                assertEquals(List.of(replica), cluster.replicasOf(master));
-            } catch (Exception | AssertionError e) {
-                cluster.failed();
-                throw e;
-            }
+            assertEquals(List.of(replica), cluster.replicasOf(master));
         }
     }
 }

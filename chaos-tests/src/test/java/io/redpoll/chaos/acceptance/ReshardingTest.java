@@ -1,6 +1,8 @@
 package io.redpoll.chaos.acceptance;
 
 import static io.redpoll.chaos.acceptance.CountingClients.ALL_KEYS;
+import static io.redpoll.testing.Need.CLUSTER;
+import static io.redpoll.testing.Need.OTHER_PROGRAMS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -10,13 +12,13 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A cluster grows and shrinks while clients write and read. For redis-cli, see [ClusterToolTest].
-@Tag("slow")
+@Needs({CLUSTER, OTHER_PROGRAMS})
 class ReshardingTest {
     private static final Duration STEP = Duration.ofMinutes(4);
 
@@ -24,31 +26,26 @@ class ReshardingTest {
     @Test
     void clientsGoOnWhileClusterCliChangesTheCluster() throws Exception {
         try (var cluster = new LocalProcesses("resharding", 2)) {
-            try {
-                cluster.tolerateStalls();
-                cluster.start();
-                var entrance = cluster.nodes().getFirst();
-                int written;
-                try (var counters = new CountingClients(entrance);
-                        var libraries = new DefaultClients(entrance)) {
-                    libraries.start();
-                    growAndShrink(cluster, entrance);
-                    libraries.stop();
-                    counters.stop();
-                    written = ALL_KEYS + libraries.keys();
-                }
-                Await.met(STEP, () -> {
-                    long keys = 0;
-                    for (var master : cluster.masters()) {
-                        keys += assertInstanceOf(Long.class, Wire.ask(master, "DBSIZE"));
-                    }
-                    // Copies on the former owners are deleted in the background.
-                    return keys == written ? null : keys + " keys instead of " + written;
-                });
-            } catch (Exception | AssertionError e) {
-                cluster.failed();
-                throw e;
+            cluster.tolerateStalls();
+            cluster.start();
+            var entrance = cluster.nodes().getFirst();
+            int written;
+            try (var counters = new CountingClients(entrance);
+                    var libraries = new DefaultClients(entrance)) {
+                libraries.start();
+                growAndShrink(cluster, entrance);
+                libraries.stop();
+                counters.stop();
+                written = ALL_KEYS + libraries.keys();
             }
+            Await.met(STEP, () -> {
+                long keys = 0;
+                for (var master : cluster.masters()) {
+                    keys += assertInstanceOf(Long.class, Wire.ask(master, "DBSIZE"));
+                }
+                // Copies on the former owners are deleted in the background.
+                return keys == written ? null : keys + " keys instead of " + written;
+            });
         }
     }
 

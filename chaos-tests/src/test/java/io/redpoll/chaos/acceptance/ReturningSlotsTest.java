@@ -1,5 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -9,17 +11,16 @@ import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// A master gives slots away, and the next step comes before it has deleted its old copies of their keys.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs({CLUSTER, REAL_SERVER})
 class ReturningSlotsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -66,7 +67,6 @@ class ReturningSlotsTest {
     }
 
     @Test
-    @EnabledIf("io.redpoll.chaos.cluster.Programs#hasRedisCli")
     void deletedKeysDoNotComeBackWithTheirSlot(LocalServers servers) throws Exception {
         var first = node(servers);
         var second = node(servers);

@@ -1,5 +1,7 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
+import static io.redpoll.testing.Need.OTHER_PROGRAMS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -17,6 +19,7 @@ import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -25,7 +28,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,7 +37,7 @@ import redis.clients.jedis.RedisSentinelClient;
 
 /// A master, two replicas and three sentinels with the usual three lines of configuration, and their clients.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs({CLUSTER, OTHER_PROGRAMS})
 class SentinelClientsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -238,9 +240,6 @@ class SentinelClientsTest {
 
     /// Runs a Python statement in which `client` is the master from redis-py's Sentinel.
     private static void redisPy(List<ClusterServer> sentinels, String statement) {
-        if (!Programs.hasRedisPy()) {
-            return;
-        }
         Set<String> known = new HashSet<>();
         sentinels.forEach(sentinel -> known.add("('" + sentinel.host() + "', " + sentinel.port() + ")"));
         var outcome = Programs.run(

@@ -1,21 +1,22 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// `daemonize yes`, which is in many sentinel.conf files.
-@Tag("slow")
+@Needs(PROCESS)
 class SentinelDaemonTest {
     @Test
     void theCommandReturnsAndTheSentinelStays(@TempDir Path directory) throws Exception {

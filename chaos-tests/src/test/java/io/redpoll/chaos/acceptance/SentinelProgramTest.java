@@ -1,16 +1,17 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.chaos.cluster.Programs;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The sentinel program as a user sees it on the command line.
-@Tag("slow")
+@Needs(PROCESS)
 class SentinelProgramTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -13,11 +14,11 @@ import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import redis.clients.jedis.RedisClient;
@@ -25,7 +26,7 @@ import redis.clients.jedis.params.SetParams;
 
 /// One node without a cluster, instead of a Redis server.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs(PROCESS)
 class SingleNodeTest {
     private static void ends(LocalServers servers, ClusterServer node) throws InterruptedException {
         int code = servers.server(node).terminate(Duration.ofSeconds(10));

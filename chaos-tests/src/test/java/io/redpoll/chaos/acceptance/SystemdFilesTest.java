@@ -1,13 +1,15 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.OTHER_PROGRAMS;
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.chaos.ServersOfATest;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -15,14 +17,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The units and configuration files in `deploy/systemd`.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs({PROCESS, OTHER_PROGRAMS})
 class SystemdFilesTest {
     private static final Path SYSTEMD = Programs.home().resolve("deploy/systemd");
 
@@ -31,7 +32,6 @@ class SystemdFilesTest {
 
     @Test
     void systemdAcceptsTheUnits() throws IOException {
-        assumeTrue(Programs.isInstalled("systemd-analyze"), "systemd-analyze is not installed (Debian: systemd)");
         for (var unit : List.of("redpoll-server", "redpoll-server@", "redpoll-sentinel")) {
             var text = Files.readString(SYSTEMD.resolve(unit + ".service"));
             // Point the unit at the programs in the source tree, because systemd-analyze checks that they exist.

@@ -1,23 +1,25 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.CLUSTER;
+
 import io.redpoll.chaos.ServersOfATest;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// A master, a replica and a sentinel that only have TLS ports, and require certificates of each other.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs(CLUSTER)
 class TlsSentinelTest {
     @Test
     void aMasterThatOnlyServesTlsIsReplaced(LocalServers servers) throws Exception {

@@ -20,10 +20,6 @@ public final class Chart {
 
     private Chart() {}
 
-    public static boolean hasHelm() {
-        return Programs.isInstalled("helm");
-    }
-
     /// The output of `helm template` for the release `redpoll`.
     public static String rendered(String... options) throws IOException {
         var file = Files.createTempFile("redpoll-", ".yaml");

@@ -77,10 +77,7 @@ public interface ClusterUnderTest extends AutoCloseable {
     /// The log of a server.
     String log(ClusterServer member) throws IOException;
 
-    /// Stops all servers. Their data is kept if the test [failed][#failed()].
+    /// Stops all servers. [RunDirectories] decides whether their logs and data are kept.
     @Override
     void close();
-
-    /// Called after a failed test, so that data and logs are kept.
-    void failed();
 }

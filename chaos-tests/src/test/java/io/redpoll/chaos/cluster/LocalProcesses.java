@@ -189,11 +189,6 @@ public final class LocalProcesses implements ClusterUnderTest {
     }
 
     @Override
-    public void failed() {
-        servers.failed();
-    }
-
-    @Override
     public void close() {
         servers.close();
     }

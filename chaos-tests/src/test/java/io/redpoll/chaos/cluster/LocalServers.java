@@ -12,8 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Servers as processes, by default on loopback with free ports. All data is in one directory below `target`, which is
-/// deleted at the end unless a test has failed.
+/// Servers as processes, by default on loopback with free ports. All data is in one of the [RunDirectories].
 public final class LocalServers implements AutoCloseable {
     /// Enough for nine JVMs that start at the same time on a busy machine.
     public static final Duration START = Duration.ofMinutes(2);
@@ -21,7 +20,6 @@ public final class LocalServers implements AutoCloseable {
     private final Hosts hosts;
     private final Path directory;
     private final Map<ClusterServer, ServerProcess> servers = new LinkedHashMap<>();
-    private boolean failed;
 
     /// @param name the name of the directory for the data
     public LocalServers(String name) {
@@ -31,14 +29,7 @@ public final class LocalServers implements AutoCloseable {
     /// @param hosts closed together with the servers
     LocalServers(String name, Hosts hosts) {
         this.hosts = hosts;
-        directory = Path.of(
-                        "target", "runs", name + "-" + ProcessHandle.current().pid())
-                .toAbsolutePath();
-        try {
-            Files.createDirectories(directory);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        directory = RunDirectories.create(name);
     }
 
     /// The address at which each server listens.
@@ -126,29 +117,10 @@ public final class LocalServers implements AutoCloseable {
         }
     }
 
-    /// Marks the test as failed, so that the data of the servers is kept.
-    public void failed() {
-        failed = true;
-    }
-
     @Override
     public void close() {
         servers.values().forEach(ServerProcess::close);
         hosts.close();
-        if (failed) {
-            System.err.println("Logs and data of the failed run are in " + directory);
-        } else {
-            removeDirectory();
-        }
-    }
-
-    private void removeDirectory() {
-        try (var paths = Files.walk(directory)) {
-            for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        RunDirectories.release(directory);
     }
 }

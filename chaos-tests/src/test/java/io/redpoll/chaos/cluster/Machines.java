@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /// Gives each server a machine of its own: a host name, an address in a [VirtualNetwork], and a [VirtualDisk]. A test
 /// can break each of them. Needs root on Linux.
@@ -20,26 +19,6 @@ public final class Machines implements Hosts {
 
     public Machines() throws IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close));
-    }
-
-    /// Whether this process may create machines and break them. It tries that with one machine.
-    public static boolean areAvailable() throws IOException {
-        if (!Stream.of("ip", "nsenter", "mkfs.ext4", "mount", "fsfreeze").allMatch(Programs::isInstalled)) {
-            return false;
-        }
-        var machines = new Machines();
-        try (var servers = new LocalServers("machines", machines)) {
-            var server = servers.member(Kind.NODE);
-            machines.network.drop(List.of(server), List.of(server));
-            var disk = machines.disk(server);
-            disk.stall();
-            disk.resume();
-            disk.fail();
-            disk.repair();
-            return machines.network.isReachable(server);
-        } catch (AssertionError refused) {
-            return false;
-        }
     }
 
     @Override

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /// The programs in bin/ and those that are installed on the machine.
@@ -49,17 +48,15 @@ public final class Programs {
         return HOME.resolve("bin/cluster-cli").toString();
     }
 
-    /// Whether a program is on the PATH.
-    public static boolean isInstalled(String program) {
-        return find(program).isPresent();
-    }
-
-    /// The path of a program on the PATH, if it is installed.
-    public static Optional<Path> find(String program) {
+    /// The path of a program on the PATH.
+    ///
+    /// @throws AssertionError if it is not installed
+    public static Path find(String program) {
         return Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
                 .map(directory -> Path.of(directory, program))
                 .filter(Files::isExecutable)
-                .findFirst();
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(program + " is not installed"));
     }
 
     /// Starts a program that runs until it is stopped.
@@ -67,18 +64,6 @@ public final class Programs {
     /// @param output file for its output and its errors
     public static Process start(Path output, String... command) throws IOException {
         return builder(List.of(command)).redirectOutput(output.toFile()).start();
-    }
-
-    public static boolean hasRedisCli() {
-        return isInstalled("redis-cli");
-    }
-
-    /// Whether the system's Python has redis-py with cluster support.
-    public static boolean hasRedisPy() {
-        return Files.isExecutable(Path.of("/usr/bin/python3"))
-                && run(Duration.ofSeconds(30), "/usr/bin/python3", "-c", "import redis.cluster, redis.sentinel")
-                                .code()
-                        == 0;
     }
 
     /// A process with the same JDK as the test. Errors are part of its output.

@@ -1,10 +1,12 @@
 package io.redpoll.chaos.container;
 
+import static io.redpoll.testing.Need.DOCKER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.chaos.cluster.Chart;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,22 +14,15 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /// The shell scripts in the pods of the Helm chart, which run in containers of the image under test.
-@EnabledIf(value = "runs", disabledReason = "no Docker engine answers, or helm is not installed")
-@Tag("slow")
+@Needs(DOCKER)
 class ChartScriptsTest {
     private static final String PASSWORD = "secret";
     private static final String NETWORK = "redpoll-test-chart";
     private static final String BACKUPS = "redpoll-test-backups";
     private static final List<String> DATA = List.of("redpoll-test-data-0", "redpoll-test-data-1");
-
-    static boolean runs() {
-        return Docker.answers() && Chart.hasHelm();
-    }
 
     @BeforeEach
     void createNetworkAndVolumes() {

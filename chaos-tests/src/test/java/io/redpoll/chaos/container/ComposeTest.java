@@ -1,13 +1,15 @@
 package io.redpoll.chaos.container;
 
+import static io.redpoll.testing.Need.DOCKER;
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -25,9 +27,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,11 +35,11 @@ import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClusterClient;
 
 /// The files of `deploy/compose`, started as a user would start them, but on a free port.
-@EnabledIf(value = "io.redpoll.chaos.container.Docker#composes", disabledReason = "there is no docker compose")
-@Tag("slow")
+@Needs(DOCKER)
 class ComposeTest {
     private static final String PROJECT = "redpoll-test";
-    private static final int STARTS = Integer.getInteger("compose.starts", 1);
+    private static final int STARTS =
+            Integer.getInteger("compose.starts", Tier.current().pick(0, 1, 20));
     private static final Path FILES = Programs.home().resolve("deploy/compose");
 
     /// A password with characters that are special in a command line and in a configuration file.
@@ -140,14 +140,13 @@ class ComposeTest {
     @Test
     void prometheusReadsTheMetricsOfTheContainers() throws Exception {
         var program = Programs.find("prometheus");
-        assumeTrue(program.isPresent(), "prometheus is not installed");
         use(List.of("single.yaml", "monitoring.yaml"), Map.of("redis", "ports: !reset []", "prometheus", """
                 image: %s,
                 entrypoint: /programs/prometheus,
                 volumes: ['%s:/programs/prometheus:ro'],
                 ports: !override ['127.0.0.1:%d:9090']
                 """.formatted(
-                        Docker.image(), program.get(), port)));
+                        Docker.image(), program, port)));
         compose("up", "--detach", "redis", "prometheus");
         var query = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/query?query=redis_up"));
         try (var client = HttpClient.newHttpClient()) {

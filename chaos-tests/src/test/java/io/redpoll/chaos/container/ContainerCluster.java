@@ -13,6 +13,7 @@ import io.redpoll.chaos.cluster.ClusterServer.Kind;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.HostNames;
 import io.redpoll.chaos.cluster.Programs;
+import io.redpoll.chaos.cluster.RunDirectories;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import java.io.IOException;
@@ -59,7 +60,7 @@ public final class ContainerCluster implements ClusterUnderTest {
     private final Network network = Network.newNetwork();
     private final Map<ClusterServer, GenericContainer<?>> containers = new LinkedHashMap<>();
     private final Map<ClusterServer, ToStringConsumer> logs = new LinkedHashMap<>();
-    private boolean failed;
+    private final Path logDirectory = RunDirectories.create("containers");
     private boolean closed;
 
     /// Checks only once that a container is running. The default strategy waits a second for each container.
@@ -281,20 +282,13 @@ public final class ContainerCluster implements ClusterUnderTest {
     }
 
     @Override
-    public void failed() {
-        failed = true;
-    }
-
-    @Override
     public synchronized void close() {
         if (closed) {
             return;
         }
         closed = true;
         kill(List.copyOf(containers.keySet()));
-        if (failed) {
-            keepLogs();
-        }
+        saveLogs();
         for (var member : containers.keySet()) {
             try {
                 loseData(member);
@@ -305,20 +299,14 @@ public final class ContainerCluster implements ClusterUnderTest {
         network.close();
     }
 
-    private void keepLogs() {
-        var directory = Path.of(
-                        "target",
-                        "runs",
-                        "containers-" + ProcessHandle.current().pid())
-                .toAbsolutePath();
+    private void saveLogs() {
         try {
-            Files.createDirectories(directory);
             for (var member : containers.keySet()) {
-                Files.writeString(directory.resolve(member + ".log"), log(member));
+                Files.writeString(logDirectory.resolve(member + ".log"), log(member));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        System.err.println("Logs of the failed run are in " + directory);
+        RunDirectories.release(logDirectory);
     }
 }

@@ -28,16 +28,6 @@ final class Docker {
 
     private Docker() {}
 
-    /// Whether a Docker engine answers.
-    static boolean answers() {
-        return Programs.isInstalled("docker") && run("version").code() == 0;
-    }
-
-    /// Whether Docker Compose 2 is installed.
-    static boolean composes() {
-        return answers() && run("compose", "version").code() == 0;
-    }
-
     static Programs.Outcome run(String... words) {
         return run(WITHIN, words);
     }

@@ -1,9 +1,11 @@
 package io.redpoll.chaos.container;
 
+import static io.redpoll.testing.Need.DOCKER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.chaos.cluster.Programs;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,16 +13,13 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests which program the image starts for given arguments, and as which user.
-@EnabledIf(value = "io.redpoll.chaos.container.Docker#answers", disabledReason = "no Docker engine answers")
-@Tag("slow")
+@Needs(DOCKER)
 class EntryPointTest {
     private record Case(String words, String started) {}
 

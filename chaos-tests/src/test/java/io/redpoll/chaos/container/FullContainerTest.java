@@ -1,9 +1,12 @@
 package io.redpoll.chaos.container;
 
+import static io.redpoll.testing.Need.DOCKER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Tier;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,22 +16,23 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// A container with a memory limit and no other settings, full of data. It refuses writes or evicts keys, and is not
 /// killed by the kernel.
-@EnabledIf(value = "io.redpoll.chaos.container.Docker#answers", disabledReason = "no Docker engine answers")
-@Tag("slow")
+@Needs(DOCKER)
 class FullContainerTest {
     private static final int CLIENTS = 100;
     private static final int BATCH = 50;
     private static final int VALUE_BYTES_MAX = 8000;
 
+    static List<Integer> limitsMib() {
+        return Tier.current() == Tier.FULL ? List.of(256, 512, 1024) : List.of(256);
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {256, 512, 1024})
+    @MethodSource("limitsMib")
     void isNotKilledWhenItIsFull(int limitMib) throws Exception {
         try (var master = start(limitMib)) {
             master.awaitServer("secret");

@@ -1,19 +1,18 @@
 package io.redpoll.chaos.container;
 
+import static io.redpoll.testing.Need.DOCKER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /// The image itself, and the life cycle of a server in it.
-@EnabledIf(value = "io.redpoll.chaos.container.Docker#answers", disabledReason = "no Docker engine answers")
-@Tag("slow")
+@Needs(DOCKER)
 class ImageTest {
     private static final long MB = 1_000_000;
 

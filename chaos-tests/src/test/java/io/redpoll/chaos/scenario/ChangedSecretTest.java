@@ -1,5 +1,6 @@
 package io.redpoll.chaos.scenario;
 
+import static io.redpoll.testing.Need.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,14 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.LocalProcesses;
+import io.redpoll.testing.Needs;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Changes the secret of a running cluster as described in `docs/security.md`: each process is restarted twice.
-@Tag("slow")
+@Needs(CLUSTER)
 class ChangedSecretTest {
     private static final String NEXT = "another secret";
     private static final String REFUSAL = "it has another cluster secret";
@@ -23,21 +24,16 @@ class ChangedSecretTest {
     @Test
     void noProcessRefusesAnotherWhileTheSecretIsChanged() throws Exception {
         try (var cluster = new LocalProcesses("changed-secret", 1)) {
-            try {
-                cluster.start();
-                cluster.secrets(ClusterUnderTest.SECRET, NEXT);
-                restartInTurn(cluster);
-                cluster.secrets(NEXT);
-                restartInTurn(cluster);
-                for (var member : members(cluster)) {
-                    assertFalse(cluster.log(member).contains(REFUSAL), () -> "the log of " + member);
-                }
-                var withTheOldOne = cluster.cli("info");
-                assertTrue(withTheOldOne.output().contains(REFUSAL), withTheOldOne.output());
-            } catch (Exception | AssertionError e) {
-                cluster.failed();
-                throw e;
+            cluster.start();
+            cluster.secrets(ClusterUnderTest.SECRET, NEXT);
+            restartInTurn(cluster);
+            cluster.secrets(NEXT);
+            restartInTurn(cluster);
+            for (var member : members(cluster)) {
+                assertFalse(cluster.log(member).contains(REFUSAL), () -> "the log of " + member);
             }
+            var withTheOldOne = cluster.cli("info");
+            assertTrue(withTheOldOne.output().contains(REFUSAL), withTheOldOne.output());
         }
     }
 

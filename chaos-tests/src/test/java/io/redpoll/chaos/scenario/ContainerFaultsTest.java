@@ -1,5 +1,6 @@
 package io.redpoll.chaos.scenario;
 
+import static io.redpoll.testing.Need.DOCKER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -9,6 +10,7 @@ import io.redpoll.chaos.container.ContainerCluster;
 import io.redpoll.chaos.history.AppendChecker;
 import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -20,28 +22,16 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
-import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Faults of containers other than a power failure: new addresses, updates, pauses, a lost network.
-@EnabledIf(value = "io.redpoll.chaos.container.Docker#answers", disabledReason = "no Docker engine answers")
-@Tag("slow")
+@Needs(DOCKER)
 class ContainerFaultsTest {
     private static final int WRITERS = 4;
     private static final int WRITES = 300;
     private static final Duration RECOVERY = Duration.ofMinutes(2);
 
     private static ContainerCluster cluster;
-
-    @RegisterExtension
-    static final AfterTestExecutionCallback KEEPS_LOGS = test -> {
-        if (test.getExecutionException().isPresent()) {
-            cluster.failed();
-        }
-    };
 
     private final AppendHistory history = new AppendHistory();
 

@@ -1,6 +1,7 @@
 package io.redpoll.chaos.scenario;
 
 import static io.redpoll.chaos.scenario.MigratingShards.PATIENCE;
+import static io.redpoll.testing.Need.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.chaos.cluster.Breakpoint;
@@ -13,9 +14,12 @@ import io.redpoll.chaos.history.Outcome;
 import io.redpoll.chaos.scenario.MigratingShards.Move;
 import io.redpoll.chaos.scenario.MigrationStep.Party;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotation;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -23,35 +27,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// The source, the target or the sentinels' leader is killed or suspended while slots move and clients write.
 /// Afterwards each slot has one owner, each key exists once, and no write is lost or doubled.
 ///
-/// All cases use one cluster. `docs/resharding.md` has the commands for long runs.
-@Tag("slow")
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+/// All cases of a replication mode use one cluster. CI runs a few cases in one mode, which rotate; the full run has
+/// all.
+@ParameterizedClass
+@MethodSource("replicationModes")
+@Needs(CLUSTER)
 class InterruptedMigrationsTest {
-    /// How many cases with a fault at a [MigrationStep] are run, chosen at random.
-    private static final int CASES = Integer.getInteger("migration.cases", 3);
+    private static final int CASES_IN_CI = 3;
 
-    /// A regular expression that selects among these cases, such as `FROZEN TARGET .*`.
+    /// A regular expression that selects among the cases with a fault at a [MigrationStep], such as `FROZEN TARGET .*`.
     private static final String ONLY = System.getProperty("migration.only", ".*");
 
     /// How many cases with a fault at a random time are run.
-    private static final int ROUNDS = Integer.getInteger("migration.rounds", 1);
-
-    /// Chooses the cases and the random times.
-    private static final long SEED = Long.getLong("migration.seed", 1);
-
-    /// In strict mode, no acknowledged write may be lost. Otherwise, no write that WAIT has confirmed.
-    private static final boolean IS_STRICT = Boolean.getBoolean("migration.strict");
+    private static final int ROUNDS =
+            Integer.getInteger("migration.rounds", Tier.current().pick(0, 1, 50));
 
     private static final int WRITERS = 2;
 
@@ -78,27 +77,31 @@ class InterruptedMigrationsTest {
         }
     }
 
-    private final LocalProcesses cluster = IS_STRICT
-            ? new LocalProcesses("migrations", 2, 2, "--replication-mode", "strict")
-            : new LocalProcesses("migrations", 2);
-    private final MigratingShards shards = new MigratingShards(cluster);
+    private static LocalProcesses cluster;
+    private static MigratingShards shards;
 
-    InterruptedMigrationsTest() throws IOException {}
+    /// In strict mode, no acknowledged write may be lost. Otherwise, no write that WAIT has confirmed.
+    private final boolean isStrict;
 
-    @BeforeAll
-    void start() throws IOException {
-        cluster.allowBreakpoints();
-        try {
-            cluster.start();
-            shards.fill();
-        } catch (IOException | AssertionError e) {
-            cluster.failed();
-            throw e;
-        }
+    InterruptedMigrationsTest(String mode) {
+        isStrict = mode.equals("strict");
     }
 
-    @AfterAll
-    void stop() {
+    static List<String> replicationModes() {
+        return Rotation.sample(List.of("async", "strict"), 1);
+    }
+
+    @BeforeParameterizedClassInvocation
+    static void start(String mode) throws IOException {
+        cluster = new LocalProcesses("migrations", 2, mode.equals("strict") ? 2 : 1, "--replication-mode", mode);
+        shards = new MigratingShards(cluster);
+        cluster.allowBreakpoints();
+        cluster.start();
+        shards.fill();
+    }
+
+    @AfterParameterizedClassInvocation
+    static void stop() {
         cluster.close();
     }
 
@@ -109,18 +112,17 @@ class InterruptedMigrationsTest {
     }
 
     static Stream<Case> cases() {
-        var random = new Random(SEED);
+        var random = new Random(Seed.get());
         var matrix = new ArrayList<Case>();
         for (var step : MigrationStep.values()) {
             for (var victim : Party.values()) {
                 Stream.of(Fault.values()).forEach(fault -> matrix.add(new Case(step, 0, victim, fault)));
             }
         }
-        Collections.shuffle(matrix, random);
-        var chosen = matrix.stream().filter(each -> each.toString().matches(ONLY));
+        matrix.removeIf(each -> !each.toString().matches(ONLY));
         var timed = Stream.generate(() ->
                 new Case(null, random.nextInt(DELAY_MS_MAX), any(Party.values(), random), any(Fault.values(), random)));
-        return Stream.concat(chosen.limit(CASES), timed.limit(ROUNDS));
+        return Stream.concat(Rotation.sample(matrix, CASES_IN_CI).stream(), timed.limit(ROUNDS));
     }
 
     private static <T> T any(T[] values, Random random) {
@@ -130,6 +132,7 @@ class InterruptedMigrationsTest {
     @ParameterizedTest
     @MethodSource("cases")
     void eachSlotHasOneOwnerAndEachKeyExistsOnce(Case chosen) throws Exception {
+        System.out.println(chosen);
         long beganNs = System.nanoTime();
         var history = new AppendHistory();
         cluster.awaitHealth(PATIENCE);
@@ -144,21 +147,17 @@ class InterruptedMigrationsTest {
 
             var found = writers.found();
             var verdict =
-                    IS_STRICT ? AppendChecker.check(history, found, _ -> false) : AppendChecker.check(history, found);
+                    isStrict ? AppendChecker.check(history, found, _ -> false) : AppendChecker.check(history, found);
             assertEquals(List.of(), verdict.violations());
             shards.awaitKeys(keysBefore
                     + found.values().stream().filter(list -> !list.isEmpty()).count());
             shards.checkOwners();
             System.out.printf(
-                    "%s: %d appends acknowledged, %d of them confirmed by WAIT, %d others lost, %d ms%n",
-                    chosen,
+                    "%d appends acknowledged, %d of them confirmed by WAIT, %d others lost, %d ms%n",
                     history.answered(),
                     history.count(Outcome.REPLICATED),
                     verdict.missing(),
                     TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
-        } catch (Exception | AssertionError e) {
-            cluster.failed();
-            throw new AssertionError(chosen + ", -Dmigration.seed=" + SEED + ": " + e.getMessage(), e);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.redpoll.chaos.scenario;
 
+import static io.redpoll.testing.Need.DOCKER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.chaos.cluster.ClusterServer;
@@ -8,32 +9,28 @@ import io.redpoll.chaos.history.AppendChecker;
 import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.chaos.history.AppendHistory.Append;
 import io.redpoll.chaos.history.Outcome;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotation;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.condition.EnabledIf;
-import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Containers are killed while clients write: a single node, a whole shard, or all nodes. They restart with the data on
 /// their disks.
-@EnabledIf(value = "io.redpoll.chaos.container.Docker#answers", disabledReason = "no Docker engine answers")
-@Tag("slow")
+@Needs(DOCKER)
 class KilledContainersTest {
-    private static final int ROUNDS = Integer.getInteger("container.rounds", 3);
+    private static final int ROUNDS =
+            Integer.getInteger("container.rounds", Tier.current().pick(0, 3, 30));
     private static final int WRITERS = 4;
     private static final int WRITES_A_ROUND = 300;
     private static final long LAST_NS = TimeUnit.SECONDS.toNanos(1);
     private static final Duration RECOVERY = Duration.ofMinutes(2);
-
-    private @Nullable ContainerCluster cluster;
 
     /// An outage of containers that were killed at the same time.
     ///
@@ -48,44 +45,37 @@ class KilledContainersTest {
         }
     }
 
-    @RegisterExtension
-    final AfterTestExecutionCallback keepsLogs = test -> {
-        if (cluster != null && test.getExecutionException().isPresent()) {
-            cluster.failed();
-        }
-    };
-
-    @AfterEach
-    void end() {
-        if (cluster != null) {
-            cluster.close();
-        }
+    static List<String> fsyncPolicies() {
+        return Rotation.sample(List.of("always", "everysec"), 1);
     }
 
     /// With `everysec`, the last second may be missing. When a replica takes over, the writes that it had not received
     /// yet may be missing, too.
     @ParameterizedTest
-    @ValueSource(strings = {"always", "everysec"})
+    @MethodSource("fsyncPolicies")
     void whatWasOnDiskIsThere(String appendfsync) throws Exception {
-        var running = new ContainerCluster("--appendfsync", appendfsync);
-        cluster = running;
-        running.start();
-        long seed = System.nanoTime();
-        var random = new Random(seed);
+        try (var cluster = new ContainerCluster("--appendfsync", appendfsync)) {
+            cluster.start();
+            killAndCheck(cluster, appendfsync);
+        }
+    }
+
+    private static void killAndCheck(ContainerCluster cluster, String appendfsync) throws Exception {
+        var random = new Random(Seed.get());
         var history = new AppendHistory();
         var outages = new ArrayList<Outage>();
-        try (var writers = new AppendingWriters(running.nodes().getFirst(), WRITERS, history)) {
+        try (var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
             for (int round = 0; round < ROUNDS; round++) {
                 writers.awaitWrites(WRITES_A_ROUND, "in round " + round);
-                var victims = victims(running, round, random);
+                var victims = victims(cluster, round, random);
                 long beganNs = 0;
                 for (var together : victims) {
                     beganNs = System.nanoTime();
-                    running.kill(together);
+                    cluster.kill(together);
                 }
                 outages.add(new Outage(beganNs, System.nanoTime(), victims.size() > 1));
-                running.startAll();
-                running.awaitHealth(RECOVERY);
+                cluster.startAll();
+                cluster.awaitHealth(RECOVERY);
             }
             writers.stop();
             boolean isSynced = appendfsync.equals("always");
@@ -94,9 +84,9 @@ class KilledContainersTest {
                     writers.found(),
                     append -> outages.stream().anyMatch(outage -> outage.mayHaveLost(append, isSynced)));
             System.out.printf(
-                    "appendfsync %s, %d rounds, seed %d: %d writes acknowledged, %d of them missing, %d unknown%n",
-                    appendfsync, ROUNDS, seed, history.answered(), verdict.missing(), history.count(Outcome.UNKNOWN));
-            assertEquals(List.of(), verdict.violations(), "seed " + seed);
+                    "appendfsync %s, %d rounds: %d writes acknowledged, %d of them missing, %d unknown%n",
+                    appendfsync, ROUNDS, history.answered(), verdict.missing(), history.count(Outcome.UNKNOWN));
+            assertEquals(List.of(), verdict.violations());
         }
     }
 

@@ -13,6 +13,7 @@ import io.redpoll.chaos.history.AppendChecker;
 import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.chaos.history.Outcome;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -33,8 +34,7 @@ class KilledMastersTest {
 
     @Test
     void noReplicatedWriteIsLostAndNoEpochHasTwoMasters(ClusterUnderTest cluster) throws Exception {
-        long seed = System.nanoTime();
-        var random = new Random(seed);
+        var random = new Random(Seed.get());
         var history = new AppendHistory();
         try (var watch = new LeadershipWatch(cluster.nodes());
                 var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
@@ -46,16 +46,15 @@ class KilledMastersTest {
             writers.stop();
             var verdict = AppendChecker.check(history, writers.found());
             System.out.printf(
-                    "%d rounds, seed %d: %d writes replicated, %d only acknowledged (%d of them lost), %d unknown, %d reigns%n",
+                    "%d rounds: %d writes replicated, %d only acknowledged (%d of them lost), %d unknown, %d reigns%n",
                     ROUNDS,
-                    seed,
                     history.count(Outcome.REPLICATED),
                     history.count(Outcome.ACKNOWLEDGED),
                     verdict.missing(),
                     history.count(Outcome.UNKNOWN),
                     watch.seen().count());
-            assertEquals(List.of(), verdict.violations(), "seed " + seed);
-            assertEquals(Map.of(), watch.seen().split(), "seed " + seed);
+            assertEquals(List.of(), verdict.violations());
+            assertEquals(Map.of(), watch.seen().split());
             assertTrue(watch.seen().count() >= 3 + ROUNDS, "each kill began a reign");
         }
     }

@@ -1,5 +1,6 @@
 package io.redpoll.chaos.scenario;
 
+import static io.redpoll.testing.Need.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,19 +15,19 @@ import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.chaos.history.AppendChecker;
 import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// A cluster changes from sentinels inside nodes to sentinel processes and back, while clients write.
 @ExtendWith(ServersOfATest.class)
-@Tag("slow")
+@Needs(CLUSTER)
 class SentinelAttachmentTest {
     private static final Duration PATIENCE = Duration.ofMinutes(4);
     private static final int WRITES = 100;

@@ -20,14 +20,18 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
     private static final int STALL_MS_MAX = 1500;
 
     /// One kind of fault.
-    record Fault(String name, Injection injection) {}
+    record Fault(String name, Injection injection) {
+        @Override
+        public String toString() {
+            return name;
+        }
+    }
 
     @FunctionalInterface
     interface Injection {
         void run(ClusterServer master) throws Exception;
     }
 
-    /// The faults that are possible on every system.
     List<Fault> ofProcesses() {
         return List.of(
                 new Fault("master killed", master -> {
@@ -124,15 +128,18 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                     cluster.kill(master);
                     awaitReplacement(master);
                     cluster.restart(master);
-                }),
-                new Fault("power failure of all machines", master -> {
-                    var all = allExcept(List.of());
-                    all.forEach(cluster::pause); // so that all stop at nearly the same moment
-                    all.forEach(server -> machines.disk(server).fail());
-                    killAll();
-                    all.forEach(server -> machines.disk(server).repair());
-                    cluster.restartAll();
                 }));
+    }
+
+    Fault powerFailure(Machines machines) {
+        return new Fault("power failure of all machines", master -> {
+            var all = allExcept(List.of());
+            all.forEach(cluster::pause); // so that all stop at nearly the same moment
+            all.forEach(server -> machines.disk(server).fail());
+            killAll();
+            all.forEach(server -> machines.disk(server).repair());
+            cluster.restartAll();
+        });
     }
 
     private void killAll() throws InterruptedException {

@@ -1,12 +1,17 @@
 package io.redpoll.chaos.scenario;
 
+import static io.redpoll.testing.Need.CLUSTER;
+import static io.redpoll.testing.Need.ROOT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.chaos.cluster.Hosts;
 import io.redpoll.chaos.cluster.LeadershipWatch;
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Machines;
 import io.redpoll.chaos.scenario.ShardFaults.Fault;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotation;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -16,27 +21,26 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// `replication-mode strict` under [faults][ShardFaults] of processes, network and disks: no acknowledged write is lost
 /// or duplicated, and no read is stale.
 ///
-/// Faults of the network and of disks need [Machines]. Without these, only processes fail.
-@Tag("slow")
+/// CI injects a power failure and a few other faults, which rotate. The full run injects every kind ten times.
+@Needs({CLUSTER, ROOT})
 class StrictReplicationTest {
-    /// Number of faults in each run. For a long run with all kinds of faults: `-Dstrict.rounds=160 -Dstrict.faults=.`
-    private static final int ROUNDS = Integer.getInteger("strict.rounds", 7);
+    private static final int OTHER_KINDS_IN_CI = 3;
 
-    /// Selects kinds of faults by a regular expression on their names. The default leaves out those that take long.
-    private static final Pattern KINDS =
-            Pattern.compile(System.getProperty("strict.faults", "^\\w+ killed$|paused|stopped|at once|isolated$|send"));
+    /// How often each kind of fault is injected.
+    private static final int ROUNDS =
+            Integer.getInteger("strict.rounds", Tier.current().pick(0, 1, 10));
 
-    /// Chooses the faults and their order. To repeat a run: `-Dstrict.seed=…`.
-    private final long seed = Long.getLong("strict.seed", System.nanoTime());
+    /// A regular expression that selects kinds of faults by their names, in place of the rotation.
+    private static final @Nullable String KINDS = System.getProperty("strict.faults");
 
-    private final Random random = new Random(seed);
+    private final Random random = new Random(Seed.get());
     private final Map<String, Tally> tallies = new TreeMap<>();
 
     /// What happened during some faults.
@@ -53,49 +57,56 @@ class StrictReplicationTest {
         }
     }
 
+    static List<String> readModes() {
+        return Rotation.sample(List.of("quorum", "lease"), 1);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"quorum", "lease"})
+    @MethodSource("readModes")
     void nothingThatAClientWasToldIsEverUndone(String reads) throws Exception {
-        System.out.println("strict-reads " + reads + ", seed " + seed);
-        var hosts = Machines.areAvailable() ? new Machines() : Hosts.LOOPBACK;
+        System.out.println("strict-reads " + reads);
+        var hosts = new Machines();
         // With a small limit, faults also hit rewrites of the append-only file.
         String[] options = {
             "--replication-mode", "strict", "--strict-reads", reads, "--auto-aof-rewrite-min-size", "1mb"
         };
         try (var cluster = new LocalProcesses("strict-" + reads, hosts, 1, 2, options)) {
-            try {
-                cluster.start();
-                try (var watch = new LeadershipWatch(cluster.nodes());
-                        var workloads = new Workloads(cluster.nodes(), random)) {
-                    inject(new ShardFaults(cluster, workloads, random), hosts);
-                    var violations = workloads.stopAndCheck(cluster);
-                    report(workloads);
-                    assertEquals(List.of(), violations, "seed " + seed);
-                    assertEquals(Map.of(), watch.seen().split(), "seed " + seed);
-                }
-            } catch (Exception | AssertionError e) {
-                cluster.failed();
-                throw e;
+            cluster.start();
+            try (var watch = new LeadershipWatch(cluster.nodes());
+                    var workloads = new Workloads(cluster.nodes(), random)) {
+                inject(new ShardFaults(cluster, workloads, random), hosts);
+                var violations = workloads.stopAndCheck(cluster);
+                report(workloads);
+                assertEquals(List.of(), violations);
+                assertEquals(Map.of(), watch.seen().split());
             }
         }
     }
 
-    /// Injects all kinds of faults in a random order, then again in another order, until the rounds are over.
-    private void inject(ShardFaults faults, Hosts hosts) throws Exception {
-        var kinds = new ArrayList<>(faults.ofProcesses());
-        if (hosts instanceof Machines machines) {
-            kinds.addAll(faults.ofNetwork(machines));
-            kinds.addAll(faults.ofDisks(machines));
-        }
-        kinds.removeIf(fault -> !KINDS.matcher(fault.name()).find());
+    /// Injects the chosen kinds of faults in a random order, then again in another order, until the rounds are over.
+    private void inject(ShardFaults faults, Machines machines) throws Exception {
+        var kinds = choose(faults, machines);
         faults.awaitRecovery();
         faults.workloads().awaitAnswersOfEach("before the first fault");
         for (int round = 0; round < ROUNDS; round++) {
-            if (round % kinds.size() == 0) {
-                Collections.shuffle(kinds, random);
+            Collections.shuffle(kinds, random);
+            for (var kind : kinds) {
+                inject(faults, kind);
             }
-            inject(faults, kinds.get(round % kinds.size()));
         }
+    }
+
+    private static List<Fault> choose(ShardFaults faults, Machines machines) {
+        var others = new ArrayList<>(faults.ofProcesses());
+        others.addAll(faults.ofNetwork(machines));
+        others.addAll(faults.ofDisks(machines));
+        var kinds = new ArrayList<>(KINDS == null ? Rotation.sample(others, OTHER_KINDS_IN_CI) : others);
+        kinds.add(faults.powerFailure(machines));
+        if (KINDS != null) {
+            var selection = Pattern.compile(KINDS);
+            kinds.removeIf(fault -> !selection.matcher(fault.name()).find());
+        }
+        return kinds;
     }
 
     private void inject(ShardFaults faults, Fault fault) throws Exception {

@@ -3,6 +3,7 @@ package io.redpoll.cli.importing;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class StreamSpoolTest {
     @Test
     void bytesComeOutInOrderAndFilesThatWereReadAreRemoved(@TempDir Path directory) throws IOException {
-        long seed = System.nanoTime();
+        long seed = Seed.get();
         var random = new Random(seed);
         var written = new byte[50_000];
         random.nextBytes(written);

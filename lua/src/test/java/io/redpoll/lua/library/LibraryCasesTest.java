@@ -1,11 +1,11 @@
 package io.redpoll.lua.library;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.lua.RedisScripts;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -40,8 +40,8 @@ class LibraryCasesTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void recordedResultsAreThoseOfRedis() throws IOException, InterruptedException {
-        assumeTrue(RedisServer.isInstalled());
         try (var redis = RedisScripts.start()) {
             assertSame(cases(), expected(), Comparison.onRedis(redis, cases()));
         }

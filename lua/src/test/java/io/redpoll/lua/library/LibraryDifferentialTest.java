@@ -1,27 +1,24 @@
 package io.redpoll.lua.library;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.lua.RedisScripts;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /// Library calls with random arguments have the same results here as on a redis-server, if one is installed.
 final class LibraryDifferentialTest {
     private static final int PROGRAMS = Integer.getInteger("programs", 1_000);
-    private static final long SEED = Long.getLong("seed", 1);
+    private static final long SEED = Seed.get();
     private static final int BATCH = 200;
 
-    static boolean hasRedis() {
-        return RedisServer.isInstalled();
-    }
-
     @Test
-    @EnabledIf("hasRedis")
+    @Needs(REAL_SERVER)
     void libraryCallsGiveWhatTheyGiveOnRedis() throws IOException, InterruptedException {
         try (var redis = RedisScripts.start()) {
             for (long seed = SEED; seed < SEED + PROGRAMS; seed += BATCH) {

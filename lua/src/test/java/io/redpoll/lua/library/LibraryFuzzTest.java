@@ -9,6 +9,7 @@ import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.lua.Scripts;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 /// Calls that take too long are interrupted.
 final class LibraryFuzzTest {
     private static final int CALLS = Integer.getInteger("calls", 40_000);
-    private static final long SEED = Long.getLong("seed", 1);
+    private static final long SEED = Seed.get();
     private static final long MEMORY_MAX = 8L << 20;
     private static final long CALL_MS_MAX = 50;
     private static final double[] NUMBERS = Arrays.stream(("0 -0 1 2 3 -1 -2 7 16 63 64 65 255 256 1e9 0.5 -1.5 1e15"

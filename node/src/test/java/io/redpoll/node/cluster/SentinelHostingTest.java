@@ -1,5 +1,6 @@
 package io.redpoll.node.cluster;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.redpoll.node.bus.FakeControl;
@@ -10,15 +11,15 @@ import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
+@Needs(PROCESS)
 class SentinelHostingTest {
     /// New sentinels can adopt the cluster map before they have added themselves to it. Nodes that started sentinels
     /// then would form a second Raft group. This module has no sentinel, so an attempt to start one logs a warning.

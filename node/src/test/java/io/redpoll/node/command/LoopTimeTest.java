@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -58,7 +59,7 @@ class LoopTimeTest {
                     .filter(id -> !before.contains(id))
                     .findFirst()
                     .orElseThrow();
-            var calls = new RandomCalls(Families.table(), List.of(new byte[20]), new SplittableRandom(1));
+            var calls = new RandomCalls(Families.table(), List.of(new byte[20]), new SplittableRandom(Seed.get()));
             var slow = new ArrayList<String>();
             for (var command : Families.table().all()) {
                 if (!command.hasKeys() || command.has(Flag.BLOCKING) || command.group() == Group.SCRIPTING) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.command.KeySpec.Counted;
 import io.redpoll.node.command.KeySpec.Range;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -125,8 +126,8 @@ class SyntaxTest {
 
     @Test
     void everyTextIsASyntaxOrRefused() {
-        for (long seed = 1; seed <= 1000; seed++) {
-            isASyntaxOrRefused(text(new SplittableRandom(seed)));
+        for (long round = 1; round <= 1000; round++) {
+            isASyntaxOrRefused(text(new SplittableRandom(Seed.of(round))));
         }
     }
 
@@ -149,8 +150,8 @@ class SyntaxTest {
     /// In a call with the least number of arguments, and in longer ones, all keys are within the arguments.
     @Test
     void keysLieWithinTheCall() {
-        for (long seed = 1; seed <= 1000; seed++) {
-            var random = new SplittableRandom(seed);
+        for (long round = 1; round <= 1000; round++) {
+            var random = new SplittableRandom(Seed.of(round));
             keysLieWithin(text(random), random.nextInt(10));
         }
     }

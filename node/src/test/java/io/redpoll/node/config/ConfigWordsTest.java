@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.redpoll.testing.Seed;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -38,9 +39,9 @@ class ConfigWordsTest {
 
     @Test
     void aQuotedWordIsReadAsItWas() {
-        for (long seed = 1; seed <= 1000; seed++) {
-            String word = text(seed, 0xff);
-            String message = "with seed " + seed;
+        for (long round = 1; round <= 1000; round++) {
+            String word = text(round, 0xff);
+            String message = "with round " + round;
             assertEquals(List.of(word), ConfigWords.split(ConfigWords.quote(word)), message);
             assertEquals(List.of(word), ConfigWords.split(ConfigWords.quoteIfNeeded(word)), message);
         }
@@ -48,18 +49,18 @@ class ConfigWordsTest {
 
     @Test
     void noLineBreaksTheReader() {
-        for (long seed = 1; seed <= 1000; seed++) {
-            String line = text(seed, 0x7f);
-            assertDoesNotThrow(() -> ConfigWords.split(line), "with seed " + seed);
+        for (long round = 1; round <= 1000; round++) {
+            String line = text(round, 0x7f);
+            assertDoesNotThrow(() -> ConfigWords.split(line), "with round " + round);
         }
     }
 
     /// The first seeds create edge cases: an empty text, and single letters.
-    private static String text(long seed, int letterMax) {
-        if (seed <= letterMax + 2L) {
-            return seed == 1 ? "" : String.valueOf((char) (seed - 2));
+    private static String text(long round, int letterMax) {
+        if (round <= letterMax + 2L) {
+            return round == 1 ? "" : String.valueOf((char) (round - 2));
         }
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(round));
         return random.ints(random.nextInt(256), 0, letterMax + 1)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                 .toString();

@@ -1,12 +1,13 @@
 package io.redpoll.node.family;
 
 import static io.redpoll.node.Transcript.transcript;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -201,15 +202,15 @@ class BitFieldCommandsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void randomOperationsAgreeWithTheModel(long seed) throws IOException {
-        agrees(new Model(new SplittableRandom(seed)), TestServers.nodePort());
+        agrees(new Model(new SplittableRandom(Seed.of(seed))), TestServers.nodePort());
     }
 
     /// Runs the same operations against Redis, to check that the model is right.
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
+    @Needs(REAL_SERVER)
     void randomOperationsAgreeWithRedis(long seed) throws IOException {
-        assumeTrue(RedisServer.isInstalled());
-        agrees(new Model(new SplittableRandom(seed)), TestServers.redisPort());
+        agrees(new Model(new SplittableRandom(Seed.of(seed))), TestServers.redisPort());
     }
 
     private static void agrees(Model model, int port) throws IOException {

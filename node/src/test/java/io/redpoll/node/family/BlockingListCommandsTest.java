@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.Transcript;
 import io.redpoll.testing.Await;
-import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -268,7 +267,7 @@ class BlockingListCommandsTest {
 
     @Test
     void aWaitMayBeEndedByAnother() throws IOException {
-        for (int port : ports()) {
+        for (int port : TestServers.ports()) {
             try (var waiting = new RespClient(port);
                     var other = new RespClient(port)) {
                 var id = waiting.ask("CLIENT ID").substring(1);
@@ -297,12 +296,6 @@ class BlockingListCommandsTest {
                 > CLIENT UNBLOCK 1 ERROR x
                 < -ERR unknown subcommand or wrong number of arguments for 'UNBLOCK'. Try CLIENT HELP.
                 """);
-    }
-
-    private static List<Integer> ports() {
-        return RedisServer.isInstalled()
-                ? List.of(TestServers.redisPort(), TestServers.nodePort())
-                : List.of(TestServers.nodePort());
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.redpoll.node.family;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ class CommonSubsequenceTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void lengthAndMatchesAgreeWithTheTable(long seed) {
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(seed));
         for (int round = 0; round < 300; round++) {
             var one = text(random);
             var other = text(random);

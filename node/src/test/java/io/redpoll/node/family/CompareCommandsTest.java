@@ -2,12 +2,13 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -189,9 +190,9 @@ class CompareCommandsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @Needs(REAL_SERVER)
     void lcsOfRandomStringsIsThatOfRedis(long seed) throws IOException {
-        assumeTrue(RedisServer.isInstalled());
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(seed));
         try (var ours = new RespClient(TestServers.nodePort());
                 var redis = new RespClient(TestServers.redisPort())) {
             for (int round = 0; round < 100; round++) {

@@ -1,11 +1,11 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -184,8 +184,8 @@ class ExtremeNumbersTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void repliesAreThoseOfRedis() throws IOException {
-        assumeTrue(RedisServer.isInstalled(), "redis-server is not installed");
         try (var ours = new RespClient(TestServers.nodePort());
                 var redis = new RespClient(TestServers.redisPort())) {
             ours.ask("FLUSHALL");

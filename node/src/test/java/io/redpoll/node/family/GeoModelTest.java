@@ -3,6 +3,7 @@ package io.redpoll.node.family;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.dispatch.ModelNode;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.RepetitionInfo;
 class GeoModelTest {
     @RepeatedTest(10)
     void searchesFindWhatIsNear(RepetitionInfo repetition) {
-        try (var model = new Model(new SplittableRandom(repetition.getCurrentRepetition()))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(250);
         }
     }

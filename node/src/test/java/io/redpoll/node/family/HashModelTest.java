@@ -3,6 +3,7 @@ package io.redpoll.node.family;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.dispatch.ModelNode;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +24,7 @@ class HashModelTest {
 
     @RepeatedTest(12)
     void commandsDoWhatTheyDoToAMap(RepetitionInfo repetition) {
-        try (var model = new Model(new SplittableRandom(repetition.getCurrentRepetition()))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }
     }
@@ -34,7 +35,7 @@ class HashModelTest {
         "listpackex, 5, short, true", "hashtable, 40, short, true", "hashtable, 3000, short, true"
     })
     void everyReadingCommandSeesEveryEncoding(String encoding, int fields, String value, boolean timed) {
-        try (var model = new Model(new SplittableRandom(fields))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(fields)))) {
             model.node.expect("+OK", "CONFIG", "SET", "hash-max-listpack-entries", 16);
             var hash = new TreeMap<String, Field>();
             for (int i = 0; i < fields; i++) {

@@ -2,13 +2,14 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -263,9 +264,9 @@ class HyperLogLogCommandsTest {
     /// The same commands produce the same bytes as in Redis: sparse, while becoming dense, dense, merged, counted.
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @Needs(REAL_SERVER)
     void bytesAreThoseOfRedis(long seed) throws IOException {
-        assumeTrue(RedisServer.isInstalled());
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(seed));
         try (var ours = new RespClient(TestServers.nodePort());
                 var redis = new RespClient(TestServers.redisPort())) {
             both(ours, redis, "DEL x{h} y{h} z{h}");

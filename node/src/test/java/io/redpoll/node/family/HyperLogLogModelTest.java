@@ -2,6 +2,7 @@ package io.redpoll.node.family;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.RepetitionInfo;
 class HyperLogLogModelTest {
     @RepeatedTest(5)
     void commandsCountWhatASetCounts(RepetitionInfo repetition) {
-        try (var model = new Model(new SplittableRandom(repetition.getCurrentRepetition()))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(100);
         }
     }

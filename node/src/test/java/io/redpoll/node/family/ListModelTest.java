@@ -1,5 +1,6 @@
 package io.redpoll.node.family;
 
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -15,7 +16,7 @@ class ListModelTest {
 
     @RepeatedTest(12)
     void commandsDoWhatTheyDoToAList(RepetitionInfo repetition) {
-        try (var model = new Model(new SplittableRandom(repetition.getCurrentRepetition()))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }
     }
@@ -23,7 +24,7 @@ class ListModelTest {
     @ParameterizedTest
     @CsvSource({"5, -2, listpack", "200, -2, listpack", "9, 4, quicklist", "5000, -1, quicklist", "300, 1, quicklist"})
     void everyReadingCommandSeesEveryEncoding(int elements, int nodeSize, String encoding) {
-        try (var model = new Model(new SplittableRandom(elements))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(elements)))) {
             model.node.expect("+OK", "CONFIG", "SET", "list-max-listpack-size", nodeSize);
             var list = new ArrayList<String>();
             for (int i = 0; i < elements; i++) {

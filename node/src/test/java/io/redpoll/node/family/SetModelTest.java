@@ -3,6 +3,7 @@ package io.redpoll.node.family;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.dispatch.ModelNode;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -21,7 +22,7 @@ class SetModelTest {
 
     @RepeatedTest(12)
     void commandsDoWhatTheyDoToASet(RepetitionInfo repetition) {
-        try (var model = new Model(new SplittableRandom(repetition.getCurrentRepetition()))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }
     }
@@ -37,7 +38,7 @@ class SetModelTest {
         "hashtable, 3000, m"
     })
     void everyReadingCommandSeesEveryEncoding(String encoding, int members, String prefix) {
-        try (var model = new Model(new SplittableRandom(members))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(members)))) {
             var set = new TreeSet<String>();
             for (int i = 0; i < members; i++) {
                 model.node.expect(":1", "SADD", "k0", prefix + i);

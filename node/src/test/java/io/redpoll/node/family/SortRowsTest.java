@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -71,7 +72,7 @@ class SortRowsTest {
 
     @Test
     void rowsComeOutInTheOrderOfTextsOrScores() {
-        var random = new Random(7);
+        var random = new Random(Seed.get());
         for (int round = 0; round < 400; round++) {
             int count = random.nextInt(round % 20 == 0 ? 3000 : 40);
             holds(random, count, random.nextBoolean(), random.nextBoolean(), random.nextBoolean());

@@ -3,6 +3,7 @@ package io.redpoll.node.family;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.dispatch.ModelNode;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,7 +24,7 @@ class SortedSetModelTest {
 
     @RepeatedTest(12)
     void commandsDoWhatTheyDoToAnOrderedMap(RepetitionInfo repetition) {
-        try (var model = new Model(new SplittableRandom(repetition.getCurrentRepetition()))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }
     }
@@ -31,7 +32,7 @@ class SortedSetModelTest {
     @ParameterizedTest
     @CsvSource({"listpack, 5", "listpack, 128", "skiplist, 129", "skiplist, 3000"})
     void everyReadingCommandSeesEveryEncoding(String encoding, int members) {
-        try (var model = new Model(new SplittableRandom(members))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(members)))) {
             var set = new HashMap<String, Double>();
             for (int i = 0; i < members; i++) {
                 double score = (i * 7 % 50) / 2.0;

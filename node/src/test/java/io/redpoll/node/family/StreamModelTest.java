@@ -1,5 +1,6 @@
 package io.redpoll.node.family;
 
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.RepetitionInfo;
 class StreamModelTest {
     @RepeatedTest(12)
     void commandsDoWhatTheyDoToAnOrderedMap(RepetitionInfo repetition) {
-        try (var model = new Model(new SplittableRandom(repetition.getCurrentRepetition()))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
         }
     }

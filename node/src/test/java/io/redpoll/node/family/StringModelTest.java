@@ -1,5 +1,6 @@
 package io.redpoll.node.family;
 
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -14,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StringModelTest {
     @RepeatedTest(12)
     void commandsDoWhatTheyDoToBytes(RepetitionInfo repetition) {
-        try (var model = new Model(new SplittableRandom(repetition.getCurrentRepetition()))) {
+        try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(500);
         }
     }
@@ -22,7 +23,7 @@ class StringModelTest {
     @ParameterizedTest
     @CsvSource({"int, 12345", "int, -9223372036854775808", "embstr, abc", "embstr, 0123456789", "raw, long"})
     void everyReadingCommandSeesEveryEncoding(String encoding, String text) {
-        try (var model = new Model(new SplittableRandom(1))) {
+        try (var model = new Model(new SplittableRandom(Seed.get()))) {
             var value = text.equals("long") ? "0123456789 \u00ff\u0000".repeat(500) : text;
             model.node.expect("+OK", "SET", "k0", value);
             model.values.put("k0", value);

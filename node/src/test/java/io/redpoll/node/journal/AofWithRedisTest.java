@@ -1,15 +1,15 @@
 package io.redpoll.node.journal;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
@@ -19,25 +19,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Checks that redis-server reads our files, and that we read its files. Runs only if redis-server is installed.
+@Needs(REAL_SERVER)
 class AofWithRedisTest {
     @TempDir
     Path directory;
-
-    @BeforeAll
-    static void needsRedis() {
-        assumeTrue(
-                Arrays.stream(String.valueOf(System.getenv("PATH")).split(File.pathSeparator))
-                        .anyMatch(each -> Files.isExecutable(Path.of(each, "redis-server"))),
-                "redis-server is not installed");
-    }
 
     private JournalConfig config() {
         return JournalConfigs.in(directory).appendOnly().build();

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -62,7 +63,7 @@ class JournalTest {
     void aReaderFindsWhatWasAppendedInOrderAcrossChunks() {
         try (var reader = opened(journal.reader(0))) {
             var expected = new ArrayList<String>();
-            var random = new Random(1);
+            var random = new Random(Seed.get());
             for (int i = 0; i < 2000; i++) {
                 var text = i + "x".repeat(random.nextInt(i % 50 == 0 ? 5000 : 60));
                 expected.add(text);

@@ -3,6 +3,7 @@ package io.redpoll.node.memory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.redpoll.testing.Seed;
 import java.util.HashMap;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -48,7 +49,7 @@ class LiveBlocksTest {
     /// Compares the result with a map of the owner of each byte, around the border of two regions.
     @Test
     void everyRangeIsJudgedRight() {
-        var random = new SplittableRandom(5);
+        var random = new SplittableRandom(Seed.get());
         var owners = new HashMap<Long, Integer>();
         long border = BASE + (2 << 20);
         long at = border - 6000;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -35,7 +36,7 @@ class SlabTest {
 
     @Test
     void blocksDoNotOverlap() throws Exception {
-        var random = new SplittableRandom(7);
+        var random = new SplittableRandom(Seed.get());
         Leaks.none(slab, () -> {
             var cache = slab.cache();
             var blocks = new ArrayList<Block>();
@@ -115,7 +116,7 @@ class SlabTest {
     void addressesDoNotRunOutWhereSizesChange() throws Exception {
         long inUseMax = 64 << 20;
         var small = new Slab(4 * inUseMax);
-        var random = new SplittableRandom(11);
+        var random = new SplittableRandom(Seed.get());
         Leaks.none(small, () -> {
             var cache = small.cache();
             var blocks = new ArrayList<long[]>();
@@ -153,7 +154,7 @@ class SlabTest {
                 int seed = t;
                 threads.add(Thread.ofPlatform().start(() -> {
                     var cache = slab.cache();
-                    var random = new SplittableRandom(seed);
+                    var random = new SplittableRandom(Seed.of(seed));
                     for (int i = 0; i < 20_000; i++) {
                         handed.add(Block.of(cache, 1 + random.nextInt(300), i));
                         if (handed.size() > 500) {

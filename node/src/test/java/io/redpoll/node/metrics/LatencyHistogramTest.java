@@ -3,6 +3,7 @@ package io.redpoll.node.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.testing.Seed;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -43,8 +44,8 @@ class LatencyHistogramTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void percentilesAreWithinAHundredthOfTheTruth(long seed) {
-        var random = new SplittableRandom(seed);
+    void percentilesAreWithinAHundredthOfTheTruth(long round) {
+        var random = new SplittableRandom(Seed.of(round));
         var histogram = new LatencyHistogram();
         var other = new LatencyHistogram();
         var times = new long[1000];
@@ -59,7 +60,7 @@ class LatencyHistogramTest {
             long told = histogram.percentileNs(percent);
             assertTrue(
                     told >= expected && told - expected <= expected / 100,
-                    "seed " + seed + ", p" + percent + ": " + told + " for " + expected);
+                    "round " + round + ", p" + percent + ": " + told + " for " + expected);
         }
     }
 }

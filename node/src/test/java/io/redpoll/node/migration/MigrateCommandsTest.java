@@ -1,13 +1,14 @@
 package io.redpoll.node.migration;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.recovery.AllKinds;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
@@ -178,8 +179,8 @@ class MigrateCommandsTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void valuesOfAllTypesMoveToRedisAndBack() throws IOException {
-        assumeTrue(RedisServer.isInstalled());
         try (var redis = new RedisServer(directory);
                 var peer = new RespClient(redis.port())) {
             AllKinds.fill(here);

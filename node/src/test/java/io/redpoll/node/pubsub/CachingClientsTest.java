@@ -10,6 +10,7 @@ import io.lettuce.core.support.caching.CacheAccessor;
 import io.lettuce.core.support.caching.ClientSideCaching;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -106,9 +107,9 @@ class CachingClientsTest {
         }
     }
 
-    private static Callable<Integer> write(long seed) {
+    private static Callable<Integer> write(long round) {
         return () -> {
-            var random = new SplittableRandom(seed);
+            var random = new SplittableRandom(Seed.of(round));
             try (var peer = new RespClient(TestServers.nodePort())) {
                 for (int i = 0; i < ROUNDS; i++) {
                     var key = "k" + random.nextInt(KEYS);
@@ -117,7 +118,7 @@ class CachingClientsTest {
                                 case 0 -> "DEL " + key;
                                 case 1 -> "MSET " + key + " " + i + " k" + random.nextInt(KEYS) + " " + i;
                                 case 2 -> "SET " + key + " " + i + " PX " + (1 + random.nextInt(20));
-                                default -> "SET " + key + " " + seed + ":" + i;
+                                default -> "SET " + key + " " + round + ":" + i;
                             });
                 }
                 for (int i = 0; i < KEYS; i++) {
@@ -128,9 +129,9 @@ class CachingClientsTest {
         };
     }
 
-    private static Callable<Integer> read(Keeper keeper, long seed) {
+    private static Callable<Integer> read(Keeper keeper, long round) {
         return () -> {
-            var random = new SplittableRandom(seed);
+            var random = new SplittableRandom(Seed.of(round));
             for (int i = 0; i < ROUNDS; i++) {
                 keeper.read(random);
             }

@@ -3,6 +3,7 @@ package io.redpoll.node.pubsub;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.SplittableRandom;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class PrefixesTest {
     @Test
     void allPrefixesOfAKeyAreFound() {
-        long seed = System.nanoTime();
+        long seed = Seed.get();
         var random = new SplittableRandom(seed);
         for (int round = 0; round < 300; round++) {
             var texts = new TreeSet<String>();

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -204,10 +203,7 @@ class PubSubCommandsTest {
 
     @Test
     void aSubscriberOfResp2MayDoLittle() throws IOException {
-        int[] ports = RedisServer.isInstalled()
-                ? new int[] {TestServers.nodePort(), TestServers.redisPort()}
-                : new int[] {TestServers.nodePort()};
-        for (int port : ports) {
+        for (int port : TestServers.ports()) {
             try (var peer = new RespClient(port)) {
                 assertEquals("[$subscribe, $c, :1]", peer.ask("SUBSCRIBE c"));
                 assertEquals(refusal("get"), peer.ask("GET k"));

@@ -5,7 +5,6 @@ import static io.redpoll.node.Transcript.transcriptOfOurs;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -299,15 +298,9 @@ class TrackingCommandsTest {
                 """);
     }
 
-    private static int[] servers() {
-        return RedisServer.isInstalled()
-                ? new int[] {TestServers.redisPort(), TestServers.nodePort()}
-                : new int[] {TestServers.nodePort()};
-    }
-
     @Test
     void aClientOfResp2HearsThroughAnother() throws IOException {
-        for (int port : servers()) {
+        for (int port : TestServers.ports()) {
             try (var reader = new RespClient(port);
                     var listener = new RespClient(port);
                     var writer = new RespClient(port)) {
@@ -335,7 +328,7 @@ class TrackingCommandsTest {
 
     @Test
     void aBrokenRedirectionIsTold() throws IOException {
-        for (int port : servers()) {
+        for (int port : TestServers.ports()) {
             try (var reader = new RespClient(port);
                     var writer = new RespClient(port)) {
                 writer.ask("FLUSHALL");
@@ -368,7 +361,7 @@ class TrackingCommandsTest {
 
     @Test
     void invalidationsComeThoughRepliesAreOff() throws IOException {
-        for (int port : servers()) {
+        for (int port : TestServers.ports()) {
             try (var reader = new RespClient(port);
                     var writer = new RespClient(port)) {
                 writer.ask("FLUSHALL");
@@ -385,7 +378,7 @@ class TrackingCommandsTest {
 
     @Test
     void theTableKeepsToItsLimitAndTells() throws IOException {
-        for (int port : servers()) {
+        for (int port : TestServers.ports()) {
             try (var reader = new RespClient(port);
                     var writer = new RespClient(port)) {
                 writer.ask("FLUSHALL");

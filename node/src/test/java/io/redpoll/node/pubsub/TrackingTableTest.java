@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -39,9 +40,9 @@ class TrackingTableTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void itHoldsWhatAMapWouldHoldAndLeaksNothing(long seed) {
+    void itHoldsWhatAMapWouldHoldAndLeaksNothing(long round) {
         long before = SLAB.usedExactly();
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(round));
         for (long id = 0; id < 20; id++) {
             connected.add(id);
         }
@@ -54,7 +55,7 @@ class TrackingTableTest {
                 model.computeIfAbsent(key, none -> new TreeSet<>()).add(id);
             } else {
                 var expected = model.remove(key);
-                assertEquals(expected != null, table.remove(slice(key), ids), () -> "seed " + seed + ", " + key);
+                assertEquals(expected != null, table.remove(slice(key), ids), () -> "round " + round + ", " + key);
                 if (expected != null) {
                     assertEquals(expected, taken());
                 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.testing.Seed;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -24,7 +25,7 @@ class LzfTest {
 
     @Test
     void whatWasCompressedExpandsToItself() {
-        var random = new SplittableRandom(3);
+        var random = new SplittableRandom(Seed.get());
         try (var arena = Arena.ofConfined()) {
             var from = arena.allocate(BYTES_MAX);
             var packed = arena.allocate(BYTES_MAX);
@@ -70,7 +71,7 @@ class LzfTest {
 
     @Test
     void noBytesExpandBeyondTheirRoom() {
-        var random = new SplittableRandom(4);
+        var random = new SplittableRandom(Seed.get());
         try (var arena = Arena.ofConfined()) {
             var packed = arena.allocate(64);
             var to = guarded(arena, 100);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.management.ThreadMXBean;
 import io.redpoll.node.dispatch.ModelNode;
 import io.redpoll.node.rdb.RdbFile;
+import io.redpoll.testing.Seed;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -116,7 +117,7 @@ class DamagedDumpTest {
 
     @Test
     void damagedDumpsAreRefusedOrUsable() {
-        var random = new SplittableRandom(1);
+        var random = new SplittableRandom(Seed.get());
         var dumps = dumps();
         var payloads = new ArrayList<byte[]>();
         int restored = 0;
@@ -138,7 +139,7 @@ class DamagedDumpTest {
 
     @Test
     void bytesByChanceAreRefusedOrUsable() {
-        var random = new SplittableRandom(2);
+        var random = new SplittableRandom(Seed.get());
         var payloads = new ArrayList<byte[]>();
         for (int i = 0; i < RANDOM_PAYLOADS; i++) {
             var payload = new byte[RdbFile.PAYLOAD_FOOTER_BYTES + 1 + random.nextInt(1 << random.nextInt(9))];

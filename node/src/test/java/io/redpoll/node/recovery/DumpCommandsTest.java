@@ -1,12 +1,12 @@
 package io.redpoll.node.recovery;
 
 import static io.redpoll.node.Transcript.transcript;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -63,8 +63,8 @@ class DumpCommandsTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void valuesGoToRedisAndBack() {
-        assumeTrue(RedisServer.isInstalled(), "redis-server is not installed");
         try (var ours = new Jedis("127.0.0.1", TestServers.nodePort());
                 var redis = new Jedis("127.0.0.1", TestServers.redisPort())) {
             redis.flushAll();
@@ -106,8 +106,8 @@ class DumpCommandsTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void streamsGoToRedisAndBack() {
-        assumeTrue(RedisServer.isInstalled(), "redis-server is not installed");
         try (var ours = new Jedis("127.0.0.1", TestServers.nodePort());
                 var redis = new Jedis("127.0.0.1", TestServers.redisPort())) {
             for (var from : new Jedis[] {ours, redis}) {

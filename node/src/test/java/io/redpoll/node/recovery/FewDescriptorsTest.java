@@ -1,8 +1,10 @@
 package io.redpoll.node.recovery;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A process that can open only a few files and connections.
+@Needs(PROCESS)
 class FewDescriptorsTest {
     private static final int DESCRIPTORS = 1000;
 

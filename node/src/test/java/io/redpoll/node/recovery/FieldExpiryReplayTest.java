@@ -7,6 +7,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -31,7 +32,7 @@ class FieldExpiryReplayTest {
 
     @Test
     void aReplayLeavesTheSameFieldsAndTimes() throws IOException {
-        var random = new SplittableRandom(11);
+        var random = new SplittableRandom(Seed.get());
         Map<String, String> before;
         try (var node = node();
                 var peer = new RespClient(node.port())) {

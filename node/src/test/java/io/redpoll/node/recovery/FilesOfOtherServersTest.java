@@ -1,13 +1,14 @@
 package io.redpoll.node.recovery;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -110,8 +111,8 @@ class FilesOfOtherServersTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void anInstalledRedisLoadsVersion10() throws IOException {
-        assumeTrue(RedisServer.isInstalled(), "redis-server is not installed");
         install("redis-8.6");
         try (var node = start("--rdb-version", "10");
                 var client = new RespClient(node.port())) {

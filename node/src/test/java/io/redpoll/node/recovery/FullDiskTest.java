@@ -1,11 +1,13 @@
 package io.redpoll.node.recovery;
 
+import static io.redpoll.testing.Need.PROCESS;
+import static io.redpoll.testing.Need.ROOT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,12 +15,11 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A process whose disk is full: a small file system in memory, which only root can mount.
-@Tag("slow")
+@Needs({PROCESS, ROOT})
 class FullDiskTest {
     private static final String SMALL = "size=3m";
     private static final String LARGE = "size=64m";
@@ -26,17 +27,16 @@ class FullDiskTest {
     @TempDir
     Path directory;
 
-    private boolean isMounted;
-
     @BeforeEach
     void mount() {
-        isMounted = succeeds("mount", "-t", "tmpfs", "-o", SMALL, "tmpfs", directory.toString());
-        assumeTrue(isMounted, "no file system can be mounted: not root, or not allowed to");
+        assertTrue(
+                succeeds("mount", "-t", "tmpfs", "-o", SMALL, "tmpfs", directory.toString()),
+                "cannot mount a file system");
     }
 
     @AfterEach
     void unmount() {
-        assertTrue(!isMounted || succeeds("umount", "--lazy", directory.toString()));
+        assertTrue(succeeds("umount", "--lazy", directory.toString()));
     }
 
     private static boolean succeeds(String... words) {

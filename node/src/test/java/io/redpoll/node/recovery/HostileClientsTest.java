@@ -1,5 +1,6 @@
 package io.redpoll.node.recovery;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,7 +10,10 @@ import io.redpoll.node.Main;
 import io.redpoll.node.command.Families;
 import io.redpoll.node.command.RandomCalls;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +25,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,9 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// The time that other clients wait is only printed, because it depends on other work on the machine. `LoopTimeTest`
 /// checks that no single call blocks an event loop.
 ///
-/// `-Dhostile.seconds=600 -Dhostile.seed=2` runs it for longer, with other calls. Their order across clients is always
+/// `-Dhostile.seconds=600 -Dseed=2` runs it for longer, with other calls. Their order across clients is always
 /// different.
-@Tag("slow")
+@Needs(PROCESS)
 class HostileClientsTest {
     private static final int CLIENTS = 60;
 
@@ -66,15 +69,14 @@ class HostileClientsTest {
     private static final Pattern FAULT =
             Pattern.compile("(?m)^.*(?:SEVERE|Exception|AssertionError|OutOfMemory|Error:).*(?:\\R.*){0,12}");
 
-    private final long seconds = Long.getLong("hostile.seconds", 60);
-    private final long seed = Long.getLong("hostile.seed", 1);
+    private final long seconds = Long.getLong("hostile.seconds", Tier.current().pick(0, 10, 600));
+    private final long seed = Seed.get();
 
     @TempDir
     private Path directory;
 
     @Test
     void noCallHurtsTheNode() throws Exception {
-        System.out.println("hostile clients: seed " + seed);
         try (var master = start("master");
                 var replica = start("replica", "--replicaof", "127.0.0.1 " + master.port)) {
             List<byte[]> dumps;

@@ -1,9 +1,13 @@
 package io.redpoll.node.recovery;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,7 +15,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,9 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Dkills=500` sets the number of kills in the configuration that must not lose any write. Other configurations get
 /// two thirds of that number.
-@Tag("slow")
+@Needs(PROCESS)
 class KillTest {
-    private static final int KILLS = Integer.getInteger("kills", 120);
+    private static final int KILLS = Integer.getInteger("kills", Tier.current().pick(0, 12, 120));
     private static final int CLIENTS = 3;
     private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -36,7 +39,7 @@ class KillTest {
     @Test
     void withAlwaysNothingAcknowledgedIsMissing() throws IOException {
         for (int round = 1; round <= KILLS; round++) {
-            roundOfLog(round, new Random(round), "always", 20, 200);
+            roundOfLog(round, new Random(Seed.of(round)), "always", 20, 200);
         }
         expectLast("--appendonly", "yes");
     }
@@ -44,7 +47,7 @@ class KillTest {
     @Test
     void withEverysecTheLastSecondMayBeMissing() throws IOException {
         for (int round = 1; round <= KILLS / 6; round++) {
-            roundOfLog(round, new Random(-round), "everysec", 900, 600);
+            roundOfLog(round, new Random(Seed.of(-round)), "everysec", 900, 600);
         }
         expectLast("--appendonly", "yes");
     }
@@ -52,7 +55,7 @@ class KillTest {
     @Test
     void whatWasSavedIsFoundWithoutALog() throws IOException {
         for (int round = 1; round <= KILLS / 2; round++) {
-            roundOfSaving(round, new Random(1000 + round));
+            roundOfSaving(round, new Random(Seed.of(1000 + round)));
         }
         expectLast();
     }

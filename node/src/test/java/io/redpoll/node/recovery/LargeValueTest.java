@@ -1,21 +1,22 @@
 package io.redpoll.node.recovery;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A value that does not fit twice into the heap, which is small here so that the test is fast.
-@Tag("slow")
+@Needs(PROCESS)
 class LargeValueTest {
     private static final String HEAP = "-Xmx48m";
     private static final int BYTES = 32 << 20;

@@ -8,6 +8,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.MemoryDisk;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,7 +63,7 @@ class PowerLossTest {
     @Test
     void withAlwaysNothingAcknowledgedIsMissing() throws IOException {
         for (int round = 1; round <= ROUNDS; round++) {
-            var random = new Random(round);
+            var random = new Random(Seed.of(round));
             round(round, random, "always", TimeUnit.MILLISECONDS.toNanos(10 + random.nextInt(150)));
         }
         expectLast("always");
@@ -71,7 +72,7 @@ class PowerLossTest {
     @Test
     void withEverysecTheLastSecondMayBeMissing() throws IOException {
         for (int round = 1; round <= Math.max(1, ROUNDS / 10); round++) {
-            var random = new Random(-round);
+            var random = new Random(Seed.of(-round));
             round(round, random, "everysec", TimeUnit.MILLISECONDS.toNanos(1100 + random.nextInt(1200)));
         }
         expectLast("everysec");
@@ -89,7 +90,7 @@ class PowerLossTest {
         boolean isSaved = false;
         for (int failAt = 1; !isSaved; failAt++) {
             for (int chance = 0; chance < 3; chance++) {
-                var device = old.crash(new Random(0));
+                var device = old.crash(new Random(Seed.get()));
                 try (var node = startSaving(device);
                         var peer = new RespClient(node.port())) {
                     peer.ask("SET key new");
@@ -99,7 +100,7 @@ class PowerLossTest {
                     isSaved = reply.equals("+OK");
                     assertTrue(isSaved || reply.startsWith("-ERR"), reply);
                 }
-                try (var node = startSaving(device.crash(new Random(failAt * 7L + chance)));
+                try (var node = startSaving(device.crash(new Random(Seed.of(failAt * 7L + chance))));
                         var peer = new RespClient(node.port())) {
                     var found = peer.ask("GET key");
                     assertTrue(found.equals("$new") || (!isSaved && found.equals("$old")), found + " at " + failAt);

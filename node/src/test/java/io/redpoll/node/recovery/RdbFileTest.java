@@ -1,12 +1,13 @@
 package io.redpoll.node.recovery;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -37,8 +38,8 @@ class RdbFileTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void whatRedisSavedIsLoaded() throws IOException {
-        assumeTrue(RedisServer.isInstalled());
         List<String> before;
         try (var redis = new RedisServer(directory);
                 var peer = new RespClient(redis.port())) {
@@ -53,8 +54,8 @@ class RdbFileTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void redisLoadsWhatIsSaved() throws IOException, InterruptedException {
-        assumeTrue(RedisServer.isInstalled());
         List<String> before;
         try (var node = node();
                 var peer = new RespClient(node.port())) {
@@ -255,8 +256,8 @@ class RdbFileTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void anAppendOnlyFileOfRedisThatBeginsWithAnRdbIsLoaded() throws IOException {
-        assumeTrue(RedisServer.isInstalled());
         List<String> before;
         try (var redis = new RedisServer(directory, "--appendonly", "yes");
                 var peer = new RespClient(redis.port())) {
@@ -278,6 +279,7 @@ class RdbFileTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void aRewrittenAppendOnlyFileBeginsWithAnRdb() throws IOException, InterruptedException {
         List<String> before;
         String position;
@@ -298,7 +300,6 @@ class RdbFileTest {
             assertEquals("+OK", peer.ask("CONFIG SET aof-use-rdb-preamble yes"));
             rewrite(peer, "appendonly.aof.3.base.rdb");
         }
-        assumeTrue(RedisServer.isInstalled());
         var manifest = directory.resolve("appendonlydir/appendonly.aof.manifest");
         var check = new ProcessBuilder("redis-check-aof", manifest.toString())
                 .redirectErrorStream(true)
@@ -313,6 +314,7 @@ class RdbFileTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void aRewriteWithoutAnAppendOnlyFileLeavesOneForALaterStart() throws IOException {
         try (var node = node("--appendfsync", "always");
                 var peer = new RespClient(node.port())) {
@@ -329,7 +331,6 @@ class RdbFileTest {
             assertEquals("$1", peer.ask("GET behind-the-base"));
             assertEquals("$nil", peer.ask("GET behind-all"));
         }
-        assumeTrue(RedisServer.isInstalled());
         try (var redis = new RedisServer(directory, "--appendonly", "yes");
                 var peer = new RespClient(redis.port())) {
             assertEquals("$1", peer.ask("GET behind-the-base"));

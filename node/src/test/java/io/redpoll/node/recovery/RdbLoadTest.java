@@ -21,6 +21,7 @@ import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -88,7 +89,7 @@ class RdbLoadTest {
 
     @Test
     void everyFlippedBitIsFound() throws IOException {
-        var random = new SplittableRandom(1);
+        var random = new SplittableRandom(Seed.get());
         var whole = file();
         var bean = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         load(whole, true);
@@ -128,7 +129,7 @@ class RdbLoadTest {
 
     @Test
     void withoutChecksumsAFlippedBitIsAnErrorOrAnotherValue() {
-        var random = new SplittableRandom(2);
+        var random = new SplittableRandom(Seed.get());
         var whole = file();
         int errors = 0;
         for (int i = 0; i < FLIPS; i++) {

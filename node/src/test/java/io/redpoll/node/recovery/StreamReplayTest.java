@@ -6,6 +6,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -29,7 +30,7 @@ class StreamReplayTest {
 
     @Test
     void aReplayLeavesTheSameEntriesAndTheSamePending() throws IOException {
-        var random = new SplittableRandom(7);
+        var random = new SplittableRandom(Seed.get());
         Map<String, String> before;
         try (var node = node();
                 var peer = new RespClient(node.port())) {

@@ -1,9 +1,10 @@
 package io.redpoll.node.replication;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
@@ -77,8 +78,8 @@ class FullSyncMemoryTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void dataOfARedisServerReplacesTheOldWithinMaxmemory() throws IOException {
-        assumeTrue(RedisServer.isInstalled());
         try (var redis = new RedisServer(directory);
                 var master = new RespClient(redis.port())) {
             for (int i = 0; i < KEYS; i++) {

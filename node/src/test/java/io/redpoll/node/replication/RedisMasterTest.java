@@ -1,13 +1,14 @@
 package io.redpoll.node.replication;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.recovery.AllKinds;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
@@ -16,21 +17,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// One of our nodes that follows a redis-server.
+@Needs(REAL_SERVER)
 class RedisMasterTest {
     @TempDir
     Path directory;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
-
-    @BeforeEach
-    void thereIsRedis() {
-        assumeTrue(RedisServer.isInstalled());
-    }
 
     @AfterEach
     void close() throws Exception {

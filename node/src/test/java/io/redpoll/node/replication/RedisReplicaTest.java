@@ -1,13 +1,14 @@
 package io.redpoll.node.replication;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.recovery.AllKinds;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -16,11 +17,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A redis-server that follows one of our nodes, and redis-cli that saves the node's data.
+@Needs(REAL_SERVER)
 class RedisReplicaTest {
     private static final List<String> WRITES = List.of(
             "SET string 1 EX 90000",
@@ -68,11 +69,6 @@ class RedisReplicaTest {
 
     @TempDir
     Path directory;
-
-    @BeforeEach
-    void thereIsRedis() {
-        assumeTrue(RedisServer.isInstalled());
-    }
 
     private static Node node() {
         return TestServers.start("--enable-debug-command", "yes");

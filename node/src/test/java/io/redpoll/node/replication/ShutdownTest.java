@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,6 +19,7 @@ import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.proto.tls.PeerSecurity;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,12 +32,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A master shuts down while its replica lags behind. The replica's process is suspended until the test resumes it.
-@Tag("slow")
+@Needs(PROCESS)
 class ShutdownTest {
     @TempDir
     Path directory;

@@ -15,6 +15,7 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.RandomCalls;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ class PermissionTest {
     private static RespClient admin;
     private static RespClient peer;
 
-    private final RandomCalls calls = new RandomCalls(TABLE, List.of(new byte[20]), new SplittableRandom(1));
+    private final RandomCalls calls = new RandomCalls(TABLE, List.of(new byte[20]), new SplittableRandom(Seed.get()));
 
     private enum Form {
         ALONE,

@@ -9,17 +9,17 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Families;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class UsersTest {
     private static final CommandTable TABLE = Families.table();
 
-    /// How long the fuzz test runs. Increase it for a longer search.
-    private static final long FUZZED_NS = TimeUnit.MILLISECONDS.toNanos(Integer.getInteger("fuzzed.ms", 1_500));
+    private static final int ROUNDS = Tier.current().pick(5_000, 5_000, 500_000);
 
     private static final List<String> WORDS = List.of(
             "on",
@@ -91,11 +91,10 @@ class UsersTest {
     /// same user again.
     @Test
     void everyUserCanBeMadeAgainFromItsDescription() {
-        long seed = System.nanoTime();
+        long seed = Seed.get();
         var random = new SplittableRandom(seed);
         int made = 0;
-        int rounds = 0;
-        for (long beganNs = System.nanoTime(); System.nanoTime() - beganNs < FUZZED_NS; rounds++) {
+        for (int round = 0; round < ROUNDS; round++) {
             var rules = new ArrayList<String>();
             for (int i = random.nextInt(8); i >= 0; i--) {
                 rules.add(word(random));
@@ -114,7 +113,7 @@ class UsersTest {
                     () -> users.set("copy", with("reset", words.subList(1, words.size())), TABLE), told);
             assertEquals(described, "user" + copy.line().substring("copy".length()), told);
         }
-        System.out.println(rounds + " lists of rules, of which " + made + " were right, seed " + seed);
+        System.out.println(ROUNDS + " lists of rules, of which " + made + " were right, seed " + seed);
         assertTrue(made > 0, "all rules are wrong");
     }
 

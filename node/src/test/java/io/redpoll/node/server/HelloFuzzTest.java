@@ -1,19 +1,21 @@
 package io.redpoll.node.server;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.redpoll.node.TestServers;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -21,8 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// HELLO with random arguments, because besides AUTH it is the only command for clients without a password.
 class HelloFuzzTest {
-    /// How long the fuzz test runs. Increase it for a longer search.
-    private static final long FUZZED_NS = TimeUnit.MILLISECONDS.toNanos(Integer.getInteger("fuzzed.ms", 1_500));
+    private static final int ROUNDS = Tier.current().pick(150, 150, 15_000);
 
     private static final int CALLS_OF_A_CLIENT = 8;
 
@@ -54,12 +55,12 @@ class HelloFuzzTest {
 
     @Test
     void onlyThePasswordLetsAClientIn() throws IOException {
-        long seed = System.nanoTime();
+        long seed = Seed.get();
         var random = new Random(seed);
         int calls = 0;
         int let = 0;
         try (var node = TestServers.start("--requirepass", "hush")) {
-            for (long beganNs = System.nanoTime(); System.nanoTime() - beganNs < FUZZED_NS; ) {
+            for (int round = 0; round < ROUNDS; round++) {
                 boolean mayBeIn = false;
                 try (var client = new RespClient(node.port())) {
                     for (int i = 0; i < CALLS_OF_A_CLIENT; i++, calls++) {
@@ -81,13 +82,13 @@ class HelloFuzzTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void repliesAreThoseOfRedis() throws IOException {
-        assumeTrue(RedisServer.isInstalled());
-        long seed = System.nanoTime();
+        long seed = Seed.get();
         var random = new Random(seed);
         try (var node = TestServers.start("--requirepass", "hush");
                 var redis = new RedisServer(directory, "--requirepass", "hush")) {
-            for (long beganNs = System.nanoTime(); System.nanoTime() - beganNs < FUZZED_NS; ) {
+            for (int round = 0; round < ROUNDS; round++) {
                 try (var ours = new RespClient(node.port());
                         var theirs = new RespClient(redis.port())) {
                     for (int i = 0; i < CALLS_OF_A_CLIENT; i++) {

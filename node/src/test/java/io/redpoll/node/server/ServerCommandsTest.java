@@ -2,11 +2,12 @@ package io.redpoll.node.server;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -127,10 +128,8 @@ class ServerCommandsTest {
     }
 
     @Test
+    @Needs(REAL_SERVER)
     void infoHasRedissNamesInRedissOrder() throws IOException {
-        if (!RedisServer.isInstalled()) {
-            return;
-        }
         try (var ours = new RespClient(TestServers.nodePort());
                 var theirs = new RespClient(TestServers.redisPort())) {
             for (var section : List.of("clients", "memory", "stats", "cpu", "server")) {

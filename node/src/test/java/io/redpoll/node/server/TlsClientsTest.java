@@ -1,14 +1,14 @@
 package io.redpoll.node.server;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -87,8 +87,8 @@ class TlsClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"yes", "optional", "no"})
+    @Needs(REAL_SERVER)
     void redisCliConnects(String required) throws Exception {
-        assumeTrue(RedisServer.isInstalled());
         check(required, (server, identity) -> {
             var words = new ArrayList<>(List.of("redis-cli", "--tls", "-p", Integer.toString(server.port())));
             words.addAll(List.of("--cacert", server.authority.certificate().toString()));

@@ -8,7 +8,9 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.netty.util.ResourceLeakDetector;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Seed;
 import io.redpoll.testing.TestAuthority;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
@@ -32,15 +33,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Unauthenticated clients may send any data before, during and after the handshake.
 class TlsStrangersTest {
-    /// How long the fuzz test runs. Increase it for a longer search.
-    private static final long FUZZED_NS = TimeUnit.MILLISECONDS.toNanos(Integer.getInteger("fuzzed.ms", 1_500));
+    private static final int ROUNDS = Tier.current().pick(200, 200, 20_000);
 
     @TempDir
     Path directory;
 
     @Test
     void wrongBytesHarmNobody() throws Exception {
-        long seed = System.nanoTime();
+        long seed = Seed.get();
         var random = new Random(seed);
         var level = ResourceLeakDetector.getLevel();
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.PARANOID);
@@ -50,9 +50,8 @@ class TlsStrangersTest {
             assertEquals("+PONG", friend.ask("PING"));
             var client = server.client();
             var hello = hello(client.createSSLEngine("localhost", server.port()));
-            int count = 0;
-            for (long beganNs = System.nanoTime(); System.nanoTime() - beganNs < FUZZED_NS; count++) {
-                if (count % 50 == 0) {
+            for (int round = 0; round < ROUNDS; round++) {
+                if (round % 50 == 0) {
                     sendAfterHandshake(server, random);
                 } else {
                     send(server.port(), random.nextInt(5) == 0 ? bytes(random, 2000) : changed(hello, random));
@@ -67,7 +66,6 @@ class TlsStrangersTest {
                     List.of(),
                     log.messages().stream().filter(TlsStrangersTest::isLeak).toList(),
                     "seed " + seed);
-            System.out.println(count + " connections with wrong bytes, seed " + seed);
         } finally {
             ResourceLeakDetector.setLevel(level);
         }

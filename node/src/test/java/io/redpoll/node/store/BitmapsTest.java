@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -100,7 +101,7 @@ class BitmapsTest {
     @ParameterizedTest
     @EnumSource
     void combineAgreesWithTheModel(BitOperation operation) {
-        var random = new SplittableRandom(operation.name().hashCode());
+        var random = new SplittableRandom(Seed.of(operation.name().hashCode()));
         for (int round = 0; round < 400; round++) {
             int count = operation == BitOperation.NOT ? 1 : operation.sourcesMin() + random.nextInt(4);
             var sources = new byte[count][];

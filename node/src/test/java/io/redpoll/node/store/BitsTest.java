@@ -3,6 +3,7 @@ package io.redpoll.node.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.SplittableRandom;
@@ -16,7 +17,7 @@ class BitsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void countAndPositionAgreeWithTheModel(long seed) {
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(seed));
         for (int round = 0; round < 2000; round++) {
             var bytes = bytes(random);
             var model = model(bytes);
@@ -40,7 +41,7 @@ class BitsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void fieldsAgreeWithTheModel(long seed) {
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(seed));
         for (int round = 0; round < 2000; round++) {
             var bytes = bytes(random);
             var model = model(bytes);

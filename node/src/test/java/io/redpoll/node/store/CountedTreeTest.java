@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.memory.Leaks;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -145,12 +146,12 @@ class CountedTreeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-    void behavesAsAMap(int seed) throws Exception {
-        var random = new SplittableRandom(seed);
+    void behavesAsAMap(int round) throws Exception {
+        var random = new SplittableRandom(Seed.of(round));
         Leaks.none(SLAB, () -> {
-            var pair = new Pair(seed % 2 == 0 ? 8 : 16);
+            var pair = new Pair(round % 2 == 0 ? 8 : 16);
             // With few distinct keys there are many equal ones; with a thousand times as many, hardly any.
-            int keys = seed % 3 == 0 ? 40 : 40_000;
+            int keys = round % 3 == 0 ? 40 : 40_000;
             for (int phase = 0; phase < 8; phase++) {
                 int chanceToAdd = phase % 2 == 0 ? 75 : 25;
                 for (int i = 0; i < 1500; i++) {
@@ -217,7 +218,7 @@ class CountedTreeTest {
 
     @Test
     void entriesAddedAtRandomFillTwoThirds() throws Exception {
-        var random = new SplittableRandom(5);
+        var random = new SplittableRandom(Seed.get());
         Leaks.none(SLAB, () -> {
             var cache = SLAB.cache();
             var tree = new CountedTree(cache, 8);
@@ -250,8 +251,8 @@ class CountedTreeTest {
     /// After most entries are removed, the tree frees most of its memory.
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void memoryGoesBackWithTheEntries(int seed) throws Exception {
-        var random = new SplittableRandom(seed);
+    void memoryGoesBackWithTheEntries(int round) throws Exception {
+        var random = new SplittableRandom(Seed.of(round));
         Leaks.none(SLAB, () -> {
             var cache = SLAB.cache();
             var tree = new CountedTree(cache, 8);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.config.DefragConfig;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -73,7 +74,7 @@ class DefragmenterTest {
 
     @Test
     void largeCollectionsMoveWhileTheyChange() throws Exception {
-        var random = new SplittableRandom(11);
+        var random = new SplittableRandom(Seed.get());
         try (var store = new TestStore(slab)) {
             var scores = new HashMap<String, Double>();
             var fields = new HashMap<String, String>();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -442,7 +443,7 @@ class FieldExpiryTest {
 
     @RepeatedTest(20)
     void behavesAsAMapOfMapsWithTimes(RepetitionInfo repetition) {
-        var random = new SplittableRandom(repetition.getCurrentRepetition());
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int fields = 1 + random.nextInt(random.nextBoolean() ? 20 : 3000);
         var model = new HashMap<String, TreeMap<String, Timed>>();
         for (int i = 0; i < 6000; i++) {

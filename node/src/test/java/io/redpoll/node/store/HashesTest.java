@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -102,7 +103,7 @@ class HashesTest {
 
     @RepeatedTest(30)
     void behavesAsAMapOfMaps(RepetitionInfo repetition) {
-        var random = new SplittableRandom(repetition.getCurrentRepetition());
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         store.limits(
                 "hash-max-listpack-entries", random.nextInt(40), "hash-max-listpack-value", 10 + random.nextInt(60));
         var model = new HashMap<String, TreeMap<String, String>>();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -76,7 +77,7 @@ class HyperLogLogsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void bothEncodingsCountAlike(long seed) {
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(seed));
         sparseBytesMax(1 << 20);
         add("dense");
         assertTrue(store.test("dense", sketches::toDense));
@@ -104,7 +105,7 @@ class HyperLogLogsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void damagedSketchesAreReadOrRefused(long seed) {
-        var random = new SplittableRandom(seed);
+        var random = new SplittableRandom(Seed.of(seed));
         for (int round = 0; round < 300; round++) {
             store.delete("k");
             add("k");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -46,7 +47,7 @@ class KeyspacePropertyTest {
 
     @RepeatedTest(40)
     void behavesAsAMap(RepetitionInfo repetition) {
-        var random = new SplittableRandom(repetition.getCurrentRepetition());
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int keyCount = count(repetition, random, 4000);
         var model = new Model();
         try (var store = new TestStore()) {
@@ -134,7 +135,7 @@ class KeyspacePropertyTest {
 
     @RepeatedTest(20)
     void scanShowsConstantKeysOnceWhileTablesChange(RepetitionInfo repetition) {
-        var random = new SplittableRandom(repetition.getCurrentRepetition());
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int constant = count(repetition, random, 3000);
         try (var store = new TestStore()) {
             for (int i = 0; i < constant; i++) {
@@ -167,7 +168,7 @@ class KeyspacePropertyTest {
 
     @RepeatedTest(20)
     void snapshotIsTheContentAtTheCut(RepetitionInfo repetition) throws Exception {
-        var random = new SplittableRandom(repetition.getCurrentRepetition());
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int keyCount = count(repetition, random, 4000);
         var model = new Model();
         try (var store = new TestStore()) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -84,7 +85,7 @@ class ListpackTest {
 
     @RepeatedTest(50)
     void behavesAsAList(RepetitionInfo repetition) {
-        var random = new SplittableRandom(repetition.getCurrentRepetition());
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         var model = new ArrayList<String>();
         for (int step = 0; step < 400; step++) {
             step(random, model);

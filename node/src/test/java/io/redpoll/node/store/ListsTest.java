@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -196,7 +197,7 @@ class ListsTest {
 
     @RepeatedTest(40)
     void behavesAsLists(RepetitionInfo repetition) {
-        var random = new SplittableRandom(repetition.getCurrentRepetition());
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         store.limits("list-max-listpack-size", random.nextInt(4) == 0 ? -1 : 1 + random.nextInt(20));
         var model = new HashMap<String, List<String>>();
         for (int i = 0; i < KEYS; i++) {

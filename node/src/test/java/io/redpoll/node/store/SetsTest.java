@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.HashMap;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -103,7 +104,7 @@ class SetsTest {
 
     @RepeatedTest(40)
     void behavesAsSets(RepetitionInfo repetition) {
-        var random = new SplittableRandom(repetition.getCurrentRepetition());
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         store.limits(
                 "set-max-intset-entries", random.nextInt(40),
                 "set-max-listpack-entries", random.nextInt(40),

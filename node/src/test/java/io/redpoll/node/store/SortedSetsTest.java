@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -131,8 +132,8 @@ class SortedSetsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16})
-    void behavesAsASortedMap(int seed) {
-        var random = new SplittableRandom(seed);
+    void behavesAsASortedMap(int round) {
+        var random = new SplittableRandom(Seed.of(round));
         limits(random.nextInt(60), 1 + random.nextInt(30));
         for (int i = 0; i < 2500; i++) {
             var key = "k" + random.nextInt(3);

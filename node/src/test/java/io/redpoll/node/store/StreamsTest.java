@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.store.StreamTrim.References;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -277,8 +278,8 @@ class StreamsTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void behavesAsAMapOfMaps(int seed) {
-        var random = new SplittableRandom(seed);
+    void behavesAsAMapOfMaps(int round) {
+        var random = new SplittableRandom(Seed.of(round));
         limits(random.nextInt(3) == 0 ? 4096 : random.nextInt(200), random.nextInt(12));
         var models = new HashMap<String, Model>();
         for (int i = 0; i < 1500; i++) {

@@ -1,10 +1,11 @@
 package io.redpoll.node.tls;
 
+import static io.redpoll.testing.Need.OTHER_PROGRAMS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,24 +14,17 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.interfaces.ECPrivateKey;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Keys in each format of OpenSSL.
+@Needs(OTHER_PROGRAMS)
 class PrivateKeysTest {
     @TempDir
     Path directory;
-
-    @BeforeEach
-    void needsOpenSsl() {
-        assumeTrue(Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":", -1))
-                .anyMatch(path -> Files.isExecutable(Path.of(path, "openssl"))));
-    }
 
     private Path openssl(String arguments) throws IOException, InterruptedException {
         var words = new ArrayList<>(List.of("openssl"));

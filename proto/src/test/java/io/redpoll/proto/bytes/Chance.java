@@ -1,5 +1,6 @@
 package io.redpoll.proto.bytes;
 
+import io.redpoll.testing.Seed;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.SplittableRandom;
@@ -7,8 +8,7 @@ import java.util.function.Consumer;
 
 /// Random input for tests, with more values near the limits of a range than a uniform distribution.
 ///
-/// It depends only on a seed. The seeds are 1, 2, 3 and so on, so that every run is the same, and a failure shows its
-/// seed. `-Dseeds=1000000` sets their number.
+/// It depends only on the [Seed]. `-Drounds=1000000` sets the number of rounds.
 public final class Chance {
     private static final long[] ENDS = {
         0, 1, -1, 2, -2, Long.MAX_VALUE, Long.MAX_VALUE - 1, Long.MIN_VALUE, Long.MIN_VALUE + 1
@@ -23,12 +23,12 @@ public final class Chance {
 
     /// Runs a check `count` times, each time with another seed.
     public static void tries(int count, Consumer<Chance> claim) {
-        long last = Long.getLong("seeds", count);
-        for (long seed = 1; seed <= last; seed++) {
+        long rounds = Long.getLong("rounds", count);
+        for (long round = 1; round <= rounds; round++) {
             try {
-                claim.accept(new Chance(seed));
+                claim.accept(new Chance(Seed.of(round)));
             } catch (RuntimeException | AssertionError failure) {
-                throw new AssertionError("with seed " + seed + ": " + failure, failure);
+                throw new AssertionError("in round " + round + ": " + failure, failure);
             }
         }
     }

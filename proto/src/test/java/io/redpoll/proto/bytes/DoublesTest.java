@@ -3,6 +3,7 @@ package io.redpoll.proto.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.testing.Seed;
 import java.math.BigDecimal;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -68,8 +69,8 @@ class DoublesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void whatIsWrittenIsShortAndReadsAsTheSame(long seed) {
-        var random = new SplittableRandom(seed);
+    void whatIsWrittenIsShortAndReadsAsTheSame(long round) {
+        var random = new SplittableRandom(Seed.of(round));
         for (int i = 0; i < 10_000; i++) {
             double value = any(random);
             var text = write(value);
@@ -84,8 +85,8 @@ class DoublesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void readsWhatJavaReads(long seed) {
-        var random = new SplittableRandom(seed);
+    void readsWhatJavaReads(long round) {
+        var random = new SplittableRandom(Seed.of(round));
         for (int i = 0; i < 10_000; i++) {
             var text = new BigDecimal(
                             java.math.BigInteger.valueOf(random.nextLong() >> random.nextInt(63)), random.nextInt(20))

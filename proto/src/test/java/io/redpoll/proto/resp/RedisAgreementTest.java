@@ -1,10 +1,13 @@
 package io.redpoll.proto.resp;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +20,6 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -34,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// - Redis has no limit for the arguments of an inline command before authentication.
 /// - If there is an unprintable byte instead of `$`, Redis includes it in the error unchanged.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@EnabledIf("io.redpoll.testing.RedisServer#isInstalled")
+@Needs(REAL_SERVER)
 class RedisAgreementTest {
     private @Nullable LocalRedis open;
     private @Nullable LocalRedis guarded;
@@ -60,7 +62,7 @@ class RedisAgreementTest {
     }
 
     private static String error(String input, RespLimits limits) {
-        var arrivals = new Arrivals(limits, new Random(1));
+        var arrivals = new Arrivals(limits, new Random(Seed.get()));
         arrivals.arrive(input);
         return arrivals.error() == null ? "none" : "-ERR " + arrivals.error() + "\r\n";
     }
@@ -132,7 +134,7 @@ class RedisAgreementTest {
     /// ECHO with all kinds of quotes, a hundred lines at a time.
     @RepeatedTest(20)
     void plainLinesAreSplitAsRedisDoes(RepetitionInfo repetition) throws IOException {
-        var random = new Random(repetition.getCurrentRepetition());
+        var random = new Random(Seed.of(repetition.getCurrentRepetition()));
         var texts = new RequestTexts(random);
         for (int i = 0; i < 100; i++) {
             String quoted = random.nextBoolean() ? texts.garbage(12) : "\"" + texts.garbage(12) + "\"";

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
@@ -22,7 +23,7 @@ class RespReaderTest {
     private final Requests requests = new Requests();
 
     private static @Nullable String error(String input, RespLimits limits) {
-        var arrivals = new Arrivals(limits, new Random(1));
+        var arrivals = new Arrivals(limits, new Random(Seed.get()));
         arrivals.arrive(input);
         return arrivals.error();
     }
@@ -63,7 +64,7 @@ class RespReaderTest {
 
     @Test
     void emptyRequestsAreSkipped() {
-        var arrivals = new Arrivals(RespLimits.DEFAULT, new Random(1));
+        var arrivals = new Arrivals(RespLimits.DEFAULT, new Random(Seed.get()));
         arrivals.arrive("\r\n*0\r\n*-1\r\n   \r\n\n" + PING);
         assertEquals(List.of(List.of("PING")), arrivals.received());
         assertEquals(0, arrivals.keptBytes());
@@ -87,7 +88,7 @@ class RespReaderTest {
     @Test
     void longPlainLinesWaitUntilTheCopiesOfOthersAreDone() {
         String word = "w".repeat(5000);
-        var arrivals = new Arrivals(RespLimits.DEFAULT, new Random(1));
+        var arrivals = new Arrivals(RespLimits.DEFAULT, new Random(Seed.get()));
         arrivals.arrive("echo 1\necho " + word + "\necho 2\n");
         assertEquals(List.of(List.of("echo", "1"), List.of("echo", word), List.of("echo", "2")), arrivals.received());
     }
@@ -95,7 +96,7 @@ class RespReaderTest {
     @Test
     void beforeAuthenticationTenArgumentsOf16KiBAreTheMost() {
         String most = "*10\r\n" + ("$16384\r\n" + "x".repeat(16384) + "\r\n").repeat(10);
-        var arrivals = new Arrivals(RespLimits.UNAUTHENTICATED, new Random(1));
+        var arrivals = new Arrivals(RespLimits.UNAUTHENTICATED, new Random(Seed.get()));
         arrivals.arrive(most);
         assertNull(arrivals.error());
         assertEquals(1, arrivals.received().size());
@@ -189,7 +190,7 @@ class RespReaderTest {
 
     private static void refusesWholeAndCut(String input, String why) {
         assertEquals(why, error(input, RespLimits.DEFAULT));
-        var cut = new Arrivals(RespLimits.DEFAULT, new Random(1));
+        var cut = new Arrivals(RespLimits.DEFAULT, new Random(Seed.get()));
         cut.arriveInPieces(input, 1);
         assertEquals(why, cut.error());
         assertEquals(List.of(), cut.received());
@@ -202,7 +203,7 @@ class RespReaderTest {
         var rest = "\r\n$1\r\nk\r\n$1\r\n0\r\n$110\r\n" + "x".repeat(110) + "\r\n";
         for (var restore : List.of("*4\r\n$7\r\nrestore" + rest, "*4\r\n$14\r\nRESTORE-ASKING" + rest)) {
             assertNull(error(restore, limits));
-            var cut = new Arrivals(limits, new Random(1));
+            var cut = new Arrivals(limits, new Random(Seed.get()));
             cut.arriveInPieces(restore, 7);
             assertNull(cut.error());
             assertEquals(1, cut.received().size());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.redpoll.testing.Seed;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -30,7 +31,7 @@ class SnapshotTransferTest {
     /// For any size of the pieces in which the bytes arrive.
     @Test
     void fileBeforeAMarkIsCopiedWithoutIt() throws IOException {
-        long seed = System.nanoTime();
+        long seed = Seed.get();
         var random = new Random(seed);
         for (int length : new int[] {0, 1, 39, 40, 41, 5000, 200_000}) {
             var file = new byte[length];

@@ -9,6 +9,7 @@ import io.redpoll.proto.cluster.SlotLoads;
 import io.redpoll.proto.cluster.SlotPlan;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -95,8 +96,8 @@ class RebalancePolicyTest {
     /// Processor time continuously varies by half.
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void shardsGetTheSameLoadAndThenKeepTheirSlots(long seed) {
-        var random = new Random(seed);
+    void shardsGetTheSameLoadAndThenKeepTheirSlots(long round) {
+        var random = new Random(Seed.of(round));
         split(2 + random.nextInt(6));
         slots.add(new BitSet());
         var shares = new double[HashSlot.COUNT];

@@ -1,0 +1,57 @@
+package io.redpoll.testing;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The seed of all random tests of a run: `-Dseed=N`, or else the first eight digits of the commit hash.
+///
+/// So each commit tries other input and other faults, and all runs of one commit try the same. The seed is printed once
+/// for each class that uses it.
+public final class Seed {
+    /// The seed outside of a Git repository.
+    private static final long WITHOUT_COMMIT = 1;
+
+    private static final long VALUE = isGiven() ? Long.parseLong(System.getProperty("seed")) : ofCommit();
+    private static final StackWalker CALLERS = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+    private static final Set<Class<?>> PRINTED = ConcurrentHashMap.newKeySet();
+
+    private Seed() {}
+
+    /// The seed of this run.
+    public static long get() {
+        printOnce(CALLERS.getCallerClass());
+        return VALUE;
+    }
+
+    /// A seed for one of several rounds of a test. It depends only on the seed of this run and on `round`.
+    public static long of(long round) {
+        printOnce(CALLERS.getCallerClass());
+        return new SplittableRandom(VALUE).nextLong() + round;
+    }
+
+    /// Whether the seed comes from `-Dseed`.
+    public static boolean isGiven() {
+        return System.getProperty("seed") != null;
+    }
+
+    private static void printOnce(Class<?> user) {
+        if (PRINTED.add(user)) {
+            System.out.println(user.getSimpleName() + " runs with -Dseed=" + VALUE);
+        }
+    }
+
+    private static long ofCommit() {
+        try {
+            var git = new ProcessBuilder("git", "rev-parse", "--verify", "HEAD")
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            var hash = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            return hash.isBlank() ? WITHOUT_COMMIT : Long.parseLong(hash.substring(0, 8), 16);
+        } catch (IOException noGit) {
+            return WITHOUT_COMMIT;
+        }
+    }
+}
