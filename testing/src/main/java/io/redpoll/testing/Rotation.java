@@ -4,23 +4,52 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.platform.engine.FilterResult;
+import org.junit.platform.engine.TestDescriptor;
+import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.PostDiscoveryFilter;
 
-/// Chooses among cases that together take too long for CI, so that other commits run other cases.
-public final class Rotation {
-    private Rotation() {}
+/// Chooses among tests and cases that together take too long for CI. The choice depends on the [Seed], so each commit
+/// runs other ones. [Tier#FULL] runs all.
+///
+/// JUnit loads this filter in every JVM that runs tests.
+public final class Rotation implements PostDiscoveryFilter {
+    /// CI runs one of this many tests that are marked with [Rotates].
+    private static final int PERIOD = 4;
 
-    /// All cases in [Tier#FULL]; otherwise at most `count` of them, chosen by the [Seed].
+    /// All cases in the full run; otherwise at most `count` of them.
     ///
     /// @param cases with a `toString` that is the same in every run
     public static <T> List<T> sample(List<T> cases, int count) {
-        return Tier.current() == Tier.FULL ? cases : sample(cases, count, Seed.get());
+        if (Tier.current() == Tier.FULL) {
+            return cases;
+        }
+        var shuffled = new ArrayList<>(cases);
+        Collections.shuffle(shuffled, randomFor(cases.toString()));
+        return shuffled.subList(0, Math.min(count, shuffled.size()));
     }
 
-    static <T> List<T> sample(List<T> cases, int count, long seed) {
-        // The names take part, so that two lists of the same length do not always give the same positions.
-        long names = cases.toString().hashCode();
-        var shuffled = new ArrayList<>(cases);
-        Collections.shuffle(shuffled, new SplittableRandom(seed + names));
-        return shuffled.subList(0, Math.min(count, shuffled.size()));
+    /// Each choice has its own random numbers. Otherwise, two choices would always come in the same combination.
+    private static SplittableRandom randomFor(String choice) {
+        return new SplittableRandom(Seed.of(choice.hashCode()));
+    }
+
+    @Override
+    public FilterResult apply(TestDescriptor test) {
+        if (Tier.current() != Tier.CI
+                || System.getProperty("test") != null
+                || !(test.getSource().orElse(null) instanceof MethodSource source)) {
+            return FilterResult.included("no rotation");
+        }
+        if (source.getJavaClass().isAnnotationPresent(Rotates.class)) {
+            return choose(source.getClassName());
+        }
+        return source.getJavaMethod().isAnnotationPresent(Rotates.class)
+                ? choose(source.getClassName() + "#" + source.getMethodName())
+                : FilterResult.included("runs for every commit");
+    }
+
+    private static FilterResult choose(String name) {
+        return FilterResult.includedIf(randomFor(name).nextInt(PERIOD) == 0);
     }
 }
