@@ -1,7 +1,6 @@
 package io.redpoll.chaos.scenario;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.chaos.SharedCluster;
 import io.redpoll.chaos.cluster.ClusterServer;
@@ -14,6 +13,7 @@ import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.chaos.history.Outcome;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -27,7 +27,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(SharedCluster.class)
 @Tag("slow")
 class KilledMastersTest {
-    private static final int ROUNDS = 5;
+    private static final int ROUNDS = Tier.current().pick(2, 2, 30);
+    private static final int MASTERS = 3;
     private static final int WRITERS = 4;
     private static final int WRITES_A_ROUND = 300;
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -39,10 +40,12 @@ class KilledMastersTest {
         try (var watch = new LeadershipWatch(cluster.nodes());
                 var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
             for (int round = 0; round < ROUNDS; round++) {
+                awaitEpochs(watch, MASTERS + round);
                 writers.awaitWrites(WRITES_A_ROUND, "before the kill");
                 var masters = cluster.masters();
                 killAndBringBack(cluster, masters.get(random.nextInt(masters.size())), writers);
             }
+            awaitEpochs(watch, MASTERS + ROUNDS);
             writers.stop();
             var verdict = AppendChecker.check(history, writers.found());
             System.out.printf(
@@ -55,8 +58,15 @@ class KilledMastersTest {
                     watch.seen().count());
             assertEquals(List.of(), verdict.violations());
             assertEquals(Map.of(), watch.seen().split());
-            assertTrue(watch.seen().count() >= 3 + ROUNDS, "each kill began a reign");
         }
+    }
+
+    /// The watch only samples, so it would miss the epoch of a master that is killed before it has answered once.
+    private static void awaitEpochs(LeadershipWatch watch, int count) {
+        Await.until(
+                "the watch has seen " + count + " epochs",
+                PATIENCE,
+                () -> watch.seen().count() >= count);
     }
 
     private static void killAndBringBack(ClusterUnderTest cluster, ClusterServer victim, AppendingWriters writers)
