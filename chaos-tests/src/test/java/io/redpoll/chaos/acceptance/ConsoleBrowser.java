@@ -26,8 +26,8 @@ import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeOptions;
 
-/// Gives a test class a real browser for the console, and stops the console after each test. Pictures of the pages are
-/// in `target/screenshots`.
+/// Gives a test class a real browser for the console, and a console process that its tests share. Pictures of the
+/// pages are in `target/screenshots`.
 final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
     static final Duration PATIENCE = Duration.ofSeconds(60);
     static final Path PICTURES = Path.of("target", "screenshots");
@@ -58,6 +58,7 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
 
     @Override
     public void afterAll(ExtensionContext context) {
+        stopConsole();
         if (browser != null) {
             browser.quit();
         }
@@ -65,7 +66,8 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
 
     @Override
     public void afterEach(ExtensionContext context) {
-        stopConsole();
+        browser.manage().deleteAllCookies();
+        browser.get("about:blank");
     }
 
     static ChromeDriver browser() {
@@ -75,13 +77,25 @@ final class ConsoleBrowser implements BeforeAllCallback, AfterEachCallback, Afte
     static void stopConsole() {
         if (console != null) {
             console.close();
+            console = null;
         }
     }
 
+    /// Opens the first page. Starts a console, unless one runs already for this cluster with these options.
     static void open(ClusterUnderTest cluster, String... options) throws IOException {
-        var process = new ConsoleProcess(cluster, options);
-        console = process;
+        var process = console;
+        if (process == null || !process.wasStartedWith(cluster, options)) {
+            stopConsole();
+            process = new ConsoleProcess(cluster, options);
+            console = process;
+        }
         browser.get(process.url());
+    }
+
+    /// Like [#open(ClusterUnderTest, String...)], with a console that has seen no failover yet.
+    static void openWithoutHistory(ClusterUnderTest cluster) throws IOException {
+        stopConsole();
+        open(cluster);
     }
 
     static void awaitText(String text) {

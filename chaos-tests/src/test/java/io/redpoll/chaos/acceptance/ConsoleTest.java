@@ -8,6 +8,7 @@ import static io.redpoll.chaos.acceptance.ConsoleBrowser.browser;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.control;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.logIn;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.open;
+import static io.redpoll.chaos.acceptance.ConsoleBrowser.openWithoutHistory;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.page;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.search;
 import static io.redpoll.chaos.acceptance.ConsoleBrowser.set;
@@ -282,7 +283,7 @@ class ConsoleTest {
     /// A process that is stopped keeps its connections, as a machine without power does.
     @Test
     void aSilentNodeDelaysNoPage(LocalProcesses cluster) throws Exception {
-        open(cluster);
+        openWithoutHistory(cluster);
         awaitText("The cluster is healthy");
         var master = cluster.masters().getFirst();
         cluster.pause(master);
@@ -321,7 +322,7 @@ class ConsoleTest {
 
     @Test
     void aFailoverIsSeenLive(ClusterUnderTest cluster) throws Exception {
-        open(cluster);
+        openWithoutHistory(cluster);
         awaitText("The cluster is healthy");
         var master = cluster.masters().getFirst();
         cluster.kill(master);

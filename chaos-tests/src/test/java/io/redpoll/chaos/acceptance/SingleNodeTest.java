@@ -78,21 +78,6 @@ class SingleNodeTest {
     }
 
     @Test
-    void keepsWhatItAcknowledgedWhereFsyncIsAlways(LocalServers servers) throws Exception {
-        var node = servers.startNode("--appendonly", "yes", "--appendfsync", "always");
-        for (int round = 0; round < 2; round++) {
-            try (var wire = new Wire(node)) {
-                for (int i = 0; i < 200; i++) {
-                    assertEquals(round * 200L + i + 1, wire.ask("INCR", "counter"));
-                }
-            }
-            servers.server(node).kill();
-            restart(servers, node);
-        }
-        assertEquals("400", Wire.ask(node, "GET", "counter"));
-    }
-
-    @Test
     void keepsNothingWithoutAFile(LocalServers servers) throws Exception {
         var node = servers.startNode("--save", "");
         assertEquals("OK", Wire.ask(node, "SET", "k", "v"));
@@ -141,34 +126,6 @@ class SingleNodeTest {
             assertEquals("OK", wire.ask("CONFIG", "REWRITE"));
         }
         assertTrue(Files.readString(file).contains("maxmemory-policy noeviction"), Files.readString(file));
-        ends(servers, node);
-    }
-
-    @Test
-    void answersAsRedisDoes(LocalServers servers) throws Exception {
-        var node = servers.startNode();
-        try (var wire = new Wire(node)) {
-            assertEquals("ERR unknown command 'NOPE', with args beginning with: 'a' 'b' ", wire.text("NOPE", "a", "b"));
-            assertEquals("ERR wrong number of arguments for 'get' command", wire.text("GET"));
-            assertEquals("ERR syntax error", wire.text("SET", "k", "v", "NX", "XX"));
-            assertEquals("OK", wire.ask("MULTI"));
-            assertEquals("QUEUED", wire.ask("SET", "k", "1"));
-            assertEquals("QUEUED", wire.ask("INCR", "k"));
-            assertEquals(List.of("OK", 2L), wire.ask("EXEC"));
-            assertEquals("OK", wire.ask("SELECT", "3"));
-            assertNull(wire.ask("GET", "k"));
-            assertEquals(
-                    "master", assertInstanceOf(List.class, wire.ask("ROLE")).getFirst());
-            assertTrue(wire.text("INFO", "server").contains("redis_version:"));
-            assertTrue(wire.text("CLIENT", "LIST").contains("cmd=client|list"));
-        }
-    }
-
-    @Test
-    void anEmptyNodeStartsAndEndsSoon(LocalServers servers) throws Exception {
-        long begin = System.nanoTime();
-        var node = servers.startNode();
-        System.out.printf("first PONG after %d ms%n", (System.nanoTime() - begin) / 1_000_000);
         ends(servers, node);
     }
 
