@@ -4,6 +4,8 @@ import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.net.PortOffsets;
+import io.redpoll.proto.rpc.AgreeReply;
+import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.rpc.FollowReply;
 import io.redpoll.proto.rpc.FollowRequest;
 import io.redpoll.proto.rpc.LeadReply;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A fake data node: it follows the rules of elections, and answers PING and INFO of clients.
@@ -56,6 +59,10 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     private volatile String info = "role:master";
     private volatile boolean hangsForClients;
     private boolean losesNextPromise;
+    private int strictReplicas;
+    private long votersVersion;
+    private List<String> holders = List.of();
+    private boolean losesAgreements;
 
     FakeNode(int number, int port, PeerSecurity security) throws IOException {
         this.security = security;
@@ -159,6 +166,19 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         losesNextPromise = true;
     }
 
+    /// Sets `replication-mode strict` with one replica.
+    ///
+    /// @param upToDate the nodes that have all writes whenever this node is the master
+    synchronized void replicateStrictly(FakeNode... upToDate) {
+        strictReplicas = 1;
+        holders = Stream.of(upToDate).map(FakeNode::id).toList();
+    }
+
+    /// From now on, the node does not learn of changes of its voters, as in the first moments of a partition.
+    synchronized void loseAgreements() {
+        losesAgreements = true;
+    }
+
     void hangForClients() {
         hangsForClients = true;
     }
@@ -215,6 +235,8 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 .setMissedLeader(missedLeader)
                 .setReplicaPriority(priority)
                 .setUnannounced(!announced)
+                .setStrictReplicas(strictReplicas)
+                .setVotersVersion(votersVersion)
                 .build();
     }
 
@@ -288,6 +310,23 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 PauseReply.newBuilder()
                         .setPaused(role == Role.LEADER)
                         .setPosition(position)
+                        .build());
+    }
+
+    @Override
+    public synchronized void agree(AgreeRequest request, StreamObserver<AgreeReply> replies) {
+        if (losesAgreements) {
+            replies.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+            return;
+        }
+        votersVersion = request.getVotersVersion();
+        reply(
+                replies,
+                AgreeReply.newBuilder()
+                        .setStrictReplicas(strictReplicas)
+                        .setEpoch(role == Role.LEADER ? position.getEpoch() : 0)
+                        .setVotersVersion(votersVersion)
+                        .addAllHolders(holders)
                         .build());
     }
 

@@ -8,16 +8,20 @@ import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.AgreeReply;
+import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.Position;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.Welcome;
 import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.Shard;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,7 +69,7 @@ class BrokenRulesTest {
 
     @Test
     void writesAreAcknowledgedBeforeTheyAreForced() {
-        assertFound(7, new Interference() {
+        assertFound(1, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
                 return file.toString().endsWith(".incr.aof");
@@ -75,7 +79,7 @@ class BrokenRulesTest {
 
     @Test
     void promisesAreNotForced() {
-        assertFound(315, new Interference() {
+        assertFound(135, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
                 return file.endsWith("node.state");
@@ -85,7 +89,7 @@ class BrokenRulesTest {
 
     @Test
     void theLongestJournalWinsWhateverItsEpoch() {
-        assertFound(43, new Interference() {
+        assertFound(35, new Interference() {
             @Override
             PromiseReply promise(PromiseReply sent, EpochTable history) {
                 return sent.toBuilder()
@@ -97,7 +101,7 @@ class BrokenRulesTest {
 
     @Test
     void nodesWithoutAllDataVoteAndLead() {
-        assertFound(89, new Interference() {
+        assertFound(135, new Interference() {
             @Override
             PromiseReply promise(PromiseReply sent, EpochTable history) {
                 return sent.toBuilder().setCaughtUp(true).build();
@@ -107,11 +111,53 @@ class BrokenRulesTest {
 
     @Test
     void electionsHearTooFewNodes() {
-        assertFound(353, new Interference() {
+        assertFound(26, new Interference() {
             @Override
-            AgreeReply agree(AgreeReply sent) {
+            Shard electing(Shard stored) {
+                var entry = stored.entry().toBuilder().setStrictReplicas(stored.strictReplicas() + 1);
+                return new Shard(stored.plain(), entry.build(), stored.nodes(), stored.directives());
+            }
+        });
+    }
+
+    @Test
+    void votersAreRemovedWithoutAskingTheMaster() {
+        assertFound(121, new Interference() {
+            @Override
+            @Nullable
+            AgreeReply assumedReply(Shard shard) {
+                return shard.entry().getLeavingCount() == 0
+                        ? null
+                        : AgreeReply.newBuilder()
+                                .setEpoch(shard.epoch())
+                                .setStrictReplicas(shard.strictReplicas())
+                                .addAllHolders(shard.voters())
+                                .build();
+            }
+        });
+    }
+
+    @Test
+    void votersChangeBeforeTheReplicasHaveAllWrites() {
+        assertFound(1625, new Interference() {
+            @Override
+            AgreeReply agree(AgreeReply sent, Shard shard) {
+                return sent.toBuilder().addAllHolders(shard.nodeIds()).build();
+            }
+        });
+    }
+
+    @Test
+    void outdatedRepliesOfTheMasterChangeTheVoters() {
+        assertFound(289, new Interference() {
+            @Override
+            ControlEntry entry(ControlEntry sent, ControlState state) {
+                if (!sent.hasStrict()) {
+                    return sent;
+                }
+                long version = state.shards().getFirst().entry().getVotersVersion();
                 return sent.toBuilder()
-                        .setStrictReplicas(sent.getStrictReplicas() + 1)
+                        .setStrict(sent.getStrict().toBuilder().setVotersVersion(version))
                         .build();
             }
         });
@@ -119,7 +165,7 @@ class BrokenRulesTest {
 
     @Test
     void readsAreAnsweredWithoutAskingTheReplicas() {
-        assertFound(176, new Interference() {
+        assertFound(571, new Interference() {
             @Override
             Ack ack(Ack sent) {
                 return sent.toBuilder()
@@ -131,7 +177,7 @@ class BrokenRulesTest {
 
     @Test
     void repliesDoNotWaitForReplicas() {
-        assertFound(8, new Interference() {
+        assertFound(27, new Interference() {
             @Override
             Ack ack(Ack sent) {
                 return sent.toBuilder()
@@ -145,7 +191,7 @@ class BrokenRulesTest {
     /// The record that begins an epoch is the no-op. Elections see the journals as they would be without such records.
     @Test
     void newMastersWriteNoNoOp() {
-        assertFound(43, new Interference() {
+        assertFound(35, new Interference() {
             @Override
             PromiseReply promise(PromiseReply sent, EpochTable history) {
                 long end = sent.getPosition().getOffset();
@@ -166,7 +212,7 @@ class BrokenRulesTest {
     /// The master checks its lease at the beginning of an iteration of the event loop, and not after each read.
     @Test
     void theLeaseIsCheckedBeforeTheRead() {
-        assertFound(64, new Interference() {
+        assertFound(1127, new Interference() {
             @Override
             MonotonicClock gateClock(Machine machine) {
                 return machine::iterationBeganAtNs;
@@ -177,7 +223,7 @@ class BrokenRulesTest {
     /// A replica of a new master removes all writes of earlier epochs, and not only those that the master lacks.
     @Test
     void replicasTruncateTooFar() {
-        assertFound(191, new Interference() {
+        assertFound(995, new Interference() {
             @Override
             Welcome welcome(Welcome sent, Hello hello) {
                 var history = hello.getHistoryList();
@@ -192,7 +238,7 @@ class BrokenRulesTest {
 
     @Test
     void replicasIgnoreTheEpochThatTheyPromised() {
-        assertFound(623, new Interference() {
+        assertFound(383, new Interference() {
             @Override
             boolean keepsStreamAfterPromise() {
                 return true;
@@ -202,7 +248,7 @@ class BrokenRulesTest {
 
     @Test
     void aFailedFsyncIsRetried() {
-        assertFound(676, new Interference() {
+        assertFound(852, new Interference() {
             @Override
             boolean retriesFsync() {
                 return true;
@@ -212,7 +258,7 @@ class BrokenRulesTest {
 
     @Test
     void aDamagedJournalIsCutAtTheDamage() {
-        assertFound(70, new Interference() {
+        assertFound(669, new Interference() {
             @Override
             void beforeStart(SimulatedDisk disk) {
                 disk.cutAtDamage();

@@ -31,25 +31,29 @@ final class Cluster {
     private final StrictConfig strict;
     private final List<Machine> machines;
     private final Leaderships leaderships = new Leaderships();
+    private final Interference interference;
+    private VoterChanges changes = VoterChanges.NONE;
     private ControlState state = ControlState.empty();
     private Consumer<Machine> onEpoch = leader -> {};
 
+    /// @param nodes the size of the shard at first; there is one more machine
     Cluster(World world, Network network, int nodes, StrictConfig strict, Interference interference) {
         this.world = world;
         this.network = network;
         this.strict = strict;
-        this.machines = IntStream.range(0, nodes)
+        this.interference = interference;
+        this.machines = IntStream.rangeClosed(0, nodes)
                 .mapToObj(place -> new Machine(place, world, network, this, interference))
                 .toList();
     }
 
-    /// Starts the nodes and makes a shard of them.
+    /// Starts the nodes and makes a shard of all but the last one.
     void create() {
         machines.forEach(Machine::start);
         var nodes = machines.stream().map(Cluster::entry).toList();
         var shard = NewShard.newBuilder()
                 .setMaster(nodes.getFirst())
-                .addAllReplicas(nodes.subList(1, nodes.size()))
+                .addAllReplicas(nodes.subList(1, nodes.size() - 1))
                 .addSlots(SlotRange.newBuilder());
         propose(ControlEntry.newBuilder()
                 .setProposal(Proposal.newBuilder()
@@ -61,6 +65,7 @@ final class Cluster {
         return Objects.requireNonNull(machine.process()).entry();
     }
 
+    /// The configuration with which the nodes begin.
     StrictConfig strict() {
         return strict;
     }
@@ -79,6 +84,14 @@ final class Cluster {
 
     Shard shard() {
         return state.shards().getFirst();
+    }
+
+    ControlState state() {
+        return state;
+    }
+
+    VoterChanges changes() {
+        return changes;
     }
 
     ClusterMap map() {
@@ -101,7 +114,11 @@ final class Cluster {
     }
 
     private ControlOutcome propose(ControlEntry entry) {
-        var applied = state.apply(entry);
+        var applied = state.apply(interference.entry(entry, state));
+        if (!state.shards().isEmpty()) {
+            changes = changes.plus(
+                    VoterChanges.between(shard(), applied.state().shards().getFirst()));
+        }
         boolean isNew = state.map().getVersion() != applied.state().map().getVersion();
         state = applied.state();
         if (isNew) {

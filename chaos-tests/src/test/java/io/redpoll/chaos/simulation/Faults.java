@@ -20,6 +20,7 @@ final class Faults {
     private final Network network;
     private final Cluster cluster;
     private final List<SimulatedSentinel> sentinels;
+    private final Operator operator;
 
     /// The longest time between two faults. In some runs faults overlap, and in others the shard mostly works.
     private final long intervalMsMax;
@@ -34,10 +35,12 @@ final class Faults {
         this.network = network;
         this.cluster = cluster;
         this.sentinels = sentinels;
+        this.operator = new Operator(world, cluster);
         this.intervalMsMax = world.random().nextLong(200, 1_000);
     }
 
     void begin() {
+        operator.begin();
         if (world.happens(SHORT_EPOCHS)) {
             world.after(world.milliseconds(200, 500), this::shortenEpochs);
             world.after(world.milliseconds(500, 4_000), this::next);
@@ -71,7 +74,7 @@ final class Faults {
     private void cutOffAlone(Machine machine) {
         if (!isStopped) {
             network.heal();
-            IntStream.range(0, Client.PLACE).forEach(other -> cut(machine.place, other));
+            cutOff(List.of(machine.place));
         }
     }
 
@@ -83,7 +86,7 @@ final class Faults {
             network.heal();
         }
         var machine = anyMachine();
-        switch (world.random().nextInt(18)) {
+        switch (world.random().nextInt(19)) {
             case 0, 1 -> {
                 machine.kill();
                 restart(machine);
@@ -102,6 +105,7 @@ final class Faults {
             case 14 -> failFsync(machine);
             case 15 -> cluster.machines().forEach(this::failFsync);
             case 16 -> loseData(machine, () -> machine.disk().damage(world.random()));
+            case 17 -> removeReplicaInPartition();
             default -> loseData(machine, machine::loseDirectory);
         }
         world.after(world.milliseconds(5, intervalMsMax), this::next);
@@ -169,6 +173,28 @@ final class Faults {
         }
     }
 
+    /// Cuts off the master together with a replica, so that they can go on acknowledging writes, and removes that
+    /// replica at about the same time.
+    private void removeReplicaInPartition() {
+        var shard = cluster.shard();
+        if (shard.replicas().isEmpty()) {
+            return;
+        }
+        var replica =
+                shard.replicas().get(world.random().nextInt(shard.replicas().size()));
+        var side = List.of(cluster.machine(shard.master()).place, cluster.machine(replica).place);
+        world.after(world.milliseconds(0, 100), () -> operator.remove(replica));
+        world.after(world.milliseconds(0, 50), () -> cutOff(side));
+    }
+
+    private void cutOff(List<Integer> side) {
+        if (!isStopped) {
+            IntStream.range(0, Client.PLACE)
+                    .filter(other -> !side.contains(other))
+                    .forEach(other -> side.forEach(place -> cut(place, other)));
+        }
+    }
+
     /// Makes another sentinel the leader of the group. For a while, the former one also believes that it leads.
     private void changeSentinel() {
         var next = sentinels.get(world.random().nextInt(sentinels.size()));
@@ -176,11 +202,19 @@ final class Faults {
         world.after(world.milliseconds(1, 800), () -> sentinels.forEach(each -> each.active(each == next)));
     }
 
-    /// At most one node loses data that it had on disk, and only if all others have a copy on disk: strict
-    /// replication with one replica tolerates no more.
+    /// At most one node loses data that it had on disk, and only if other voters stay and all have a copy on disk:
+    /// strict replication with one replica tolerates no more.
     private void loseData(Machine machine, Runnable loss) {
-        boolean isCopied =
-                cluster.machines().stream().filter(other -> other != machine).allMatch(Faults::hasCopy);
+        var shard = cluster.shard();
+        var others = shard.nodes().stream()
+                .filter(node -> shard.voters().contains(node.getId()))
+                .map(cluster::machine)
+                .filter(other -> other != machine)
+                .toList();
+        boolean isCopied = shard.strictReplicas() > 0
+                && shard.entry().getLeavingCount() == 0
+                && !others.isEmpty()
+                && others.stream().allMatch(Faults::hasCopy);
         if (isCopied && !hasLostData) {
             hasLostData = true;
             machine.kill();
@@ -197,6 +231,7 @@ final class Faults {
     /// Ends all faults.
     void end() {
         isStopped = true;
+        operator.end();
         network.heal();
         for (int i = 0; i < sentinels.size(); i++) {
             sentinels.get(i).active(i == 0);

@@ -3,12 +3,16 @@ package io.redpoll.chaos.simulation;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.AgreeReply;
+import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.Welcome;
 import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.Shard;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /// Breaks rules of replication, so that tests can check whether the simulation notices: it changes messages in
 /// transit, and what the production code sees of its disk, its clock and its connections. This class changes nothing;
@@ -67,9 +71,24 @@ class Interference {
         return sent;
     }
 
-    /// A master's reply as the sentinels receive it, with the number of replicas that must have each acknowledged
-    /// write.
-    AgreeReply agree(AgreeReply sent) {
+    /// The shard by which a sentinel counts the votes of an election.
+    Shard electing(Shard stored) {
+        return stored;
+    }
+
+    /// A master's reply as the sentinels receive it, with the nodes that have all acknowledged writes.
+    AgreeReply agree(AgreeReply sent, Shard shard) {
+        return sent;
+    }
+
+    /// A reply that the sentinels commit without asking the master; null if they ask.
+    @Nullable
+    AgreeReply assumedReply(Shard shard) {
+        return null;
+    }
+
+    /// A sentinel's entry as it is applied to a state.
+    ControlEntry entry(ControlEntry sent, ControlState state) {
         return sent;
     }
 }

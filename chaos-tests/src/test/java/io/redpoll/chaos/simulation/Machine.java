@@ -1,5 +1,6 @@
 package io.redpoll.chaos.simulation;
 
+import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.journal.JournalException;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.time.MonotonicClock;
@@ -32,6 +33,7 @@ final class Machine implements MonotonicClock {
     private final Queue<Step> steps = new ArrayDeque<>();
 
     private SimulatedDisk disk;
+    private StrictConfig strict;
     private @Nullable SimulatedNode process;
     private long busyUntilNs;
     private long waitedNs;
@@ -51,6 +53,7 @@ final class Machine implements MonotonicClock {
         this.rate = 1 + interference.driftMax() * (2 * world.random().nextDouble() - 1);
         this.offsetNs = world.random().nextLong(1L << 40);
         this.disk = new SimulatedDisk(interference);
+        this.strict = cluster.strict();
     }
 
     /// The time of this machine's clock. It can only be compared with other times of the same machine.
@@ -80,6 +83,16 @@ final class Machine implements MonotonicClock {
 
     Interference interference() {
         return interference;
+    }
+
+    /// The node's configuration.
+    StrictConfig strict() {
+        return strict;
+    }
+
+    void strictReplicas(int replicas) {
+        strict = new StrictConfig(
+                strict.mode(), replicas, strict.durability(), strict.reads(), strict.hasFile(), strict.isEvicting());
     }
 
     ClusterMap map() {

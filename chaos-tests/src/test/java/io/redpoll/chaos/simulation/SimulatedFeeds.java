@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedFeeds {
     private static final int BATCH_BYTES = 128 << 10;
 
+    /// How long a follower may be silent. Its direction of the connection can break while the other one works.
+    private static final long ACK_NS_MAX = 2 * Cluster.SILENCE_NS_MAX;
+
     private final Machine machine;
     private final SimulatedNode node;
     private final Quorum quorum;
@@ -124,6 +127,8 @@ final class SimulatedFeeds {
             }
             if (place.isLost()) {
                 end("the journal was reset");
+            } else if (machine.nowNs() - progress.heardAtNs() > ACK_NS_MAX) {
+                end("the follower does not answer");
             } else if (progress.isConfirmationDue() || machine.nowNs() - sentAtNs >= Cluster.HEARTBEAT_NS) {
                 send(Frames.newBuilder().setOffset(place.end()));
             }

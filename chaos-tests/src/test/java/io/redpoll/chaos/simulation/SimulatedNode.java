@@ -43,6 +43,7 @@ import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -65,10 +66,11 @@ final class SimulatedNode implements ShardRole.Node {
             1 << 20,
             0);
 
-    /// The buffer for records that are about to be appended to the journal.
     private static final int BUFFER_BYTES = 1 << 20;
 
-    private static final long BUFFER = Arena.global().allocate(BUFFER_BYTES, 8).address();
+    /// The address of a buffer for records that are about to be appended to the journal.
+    private static final ThreadLocal<Long> BUFFER = ThreadLocal.withInitial(
+            () -> Arena.global().allocate(BUFFER_BYTES, 8).address());
 
     /// The probability that the thread of a command is delayed before it replies, while other threads continue.
     private static final double DELAYED = 0.002;
@@ -114,7 +116,7 @@ final class SimulatedNode implements ShardRole.Node {
             throw e;
         }
         state = new ServingState(true, identity.nodeId());
-        agreement = new StrictAgreement(quorum, journal, () -> true);
+        agreement = new StrictAgreement(quorum, journal, () -> true, machine);
         var gateClock = machine.interference().gateClock(machine);
         gate = new StrictGate(journal, quorum, new JournalGate(journal, () -> false), agreement, state, gateClock);
         lease = new Lease(machine);
@@ -122,7 +124,7 @@ final class SimulatedNode implements ShardRole.Node {
         role = new ShardRole(this, identity, self, journal, state, agreement, lease, random);
         assignment = new ShardAssignment(role, this);
         feeds = new SimulatedFeeds(machine, this, quorum);
-        quorum.voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isElector(nodeId));
+        quorum.voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
         journal.file().onDurable(position -> durableMoved());
     }
 
@@ -156,8 +158,7 @@ final class SimulatedNode implements ShardRole.Node {
     }
 
     private void configure() {
-        agreement.update(machine.cluster().strict());
-        gate.configure(machine.cluster().strict());
+        gate.configure(machine.strict());
     }
 
     private void tick() throws IOException {
@@ -329,9 +330,9 @@ final class SimulatedNode implements ShardRole.Node {
     }
 
     AgreeReply agree(AgreeRequest request) {
-        agreement.known(request.getStrictReplicas(), request.getNodesList());
+        var reply = role.agree(request);
         gate.release();
-        return AgreeReply.newBuilder().setStrictReplicas(agreement.replicas()).build();
+        return reply;
     }
 
     void apply(ClusterMap map) {
@@ -352,16 +353,29 @@ final class SimulatedNode implements ShardRole.Node {
                 .setRole(leading ? Role.LEADER : Role.FOLLOWER)
                 .setPromisedEpoch(identity.promisedEpoch())
                 .setPosition(EpochTables.position(journal))
+                .setDurableOffset(journal.file().durable())
                 .setLeaderId(link == null ? "" : link.leader().id())
                 .setCaughtUp(isCaughtUp())
                 .setLinkUp(isLinked())
                 .setStrictReplicas(leading ? agreement.replicas() : 0)
                 .setStrictWaiting(leading && !agreement.isReached())
+                .setVotersVersion(agreement.version())
                 .setMissedLeader(!wasCurrent && !leading && !isLinked())
                 .build();
     }
 
     // Requests of clients.
+
+    /// CLUSTER RESET on a replica that is not in the map: it keeps its id, and deletes its data and its promise.
+    void reset() throws IOException {
+        if (state.slots().shardOfNode(identity.nodeId()) == null && !role.isLeading()) {
+            stopFollowing();
+            replace("", 0, EpochTable.EMPTY);
+            complete(Objects.requireNonNull(base));
+            identity.leave();
+            caughtUp = false;
+        }
+    }
 
     /// Runs a command if this node leads.
     ///
@@ -402,8 +416,9 @@ final class SimulatedNode implements ShardRole.Node {
 
     private void append(String text) {
         var bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-        Memory.copy(bytes, 0, BUFFER, bytes.length);
-        journal.append(0, Frame.NO_SLOT, 0, BUFFER, bytes.length);
+        long buffer = BUFFER.get();
+        Memory.copy(bytes, 0, buffer, bytes.length);
+        journal.append(0, Frame.NO_SLOT, 0, buffer, bytes.length);
         appended();
     }
 
@@ -442,10 +457,11 @@ final class SimulatedNode implements ShardRole.Node {
         if (frames.length > BUFFER_BYTES) {
             throw new AssertionError("%d bytes at once".formatted(frames.length));
         }
-        Memory.copy(frames, 0, BUFFER, frames.length);
-        journal.appendFrames(offset, BUFFER, frames.length);
-        for (int at = 0; at < frames.length; at += Frame.size(BUFFER + at)) {
-            long frame = BUFFER + at;
+        long buffer = BUFFER.get();
+        Memory.copy(frames, 0, buffer, frames.length);
+        journal.appendFrames(offset, buffer, frames.length);
+        for (int at = 0; at < frames.length; at += Frame.size(buffer + at)) {
+            long frame = buffer + at;
             if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
                 var text = new byte[Frame.length(frame)];
                 Memory.copy(Frame.payload(frame), text, 0, text.length);

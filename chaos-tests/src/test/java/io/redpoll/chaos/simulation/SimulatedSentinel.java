@@ -2,23 +2,20 @@ package io.redpoll.chaos.simulation;
 
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.proto.rpc.AgreeReply;
-import io.redpoll.proto.rpc.AgreeRequest;
-import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.MarkNode;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.StatusReply;
-import io.redpoll.proto.rpc.StrictReplicas;
 import io.redpoll.sentinel.failover.Ballot;
 import io.redpoll.sentinel.failover.Diagnosis;
 import io.redpoll.sentinel.failover.ReplicaReconfiguration;
+import io.redpoll.sentinel.failover.VoterAgreements;
 import io.redpoll.sentinel.health.Observation;
 import io.redpoll.sentinel.health.Verdict;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +32,11 @@ final class SimulatedSentinel {
     private static final long DOWN_NS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long ANSWER_NS_MAX = TimeUnit.MILLISECONDS.toNanos(300);
     private static final long RETURN_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long AGREE_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final int ATTEMPTS = 3;
+
+    /// The probability that a request to change the voters, or the commit of its reply, is delayed for long.
+    private static final double LATE = 0.1;
 
     private final World world;
     private final Network network;
@@ -46,9 +47,7 @@ final class SimulatedSentinel {
     private final Map<String, Observation> seen = new HashMap<>();
     private boolean isActive;
     private boolean isElecting;
-    private boolean isAgreeing;
     private boolean isChanging;
-    private List<String> toldNodes = List.of();
     private long activeSinceNs;
     private long actedAtNs;
     private @Nullable Long awaitingSinceNs;
@@ -61,6 +60,7 @@ final class SimulatedSentinel {
         this.place = PLACE + number;
         this.id = "sentinel-" + number;
         world.after(world.milliseconds(1, 50), this::tick);
+        world.after(world.milliseconds(1, 50), this::agreeRegularly);
     }
 
     int place() {
@@ -77,9 +77,6 @@ final class SimulatedSentinel {
         if (isActive) {
             var shard = cluster.shard();
             supervise(shard);
-            if (!isAgreeing) {
-                agree(shard);
-            }
             if (!isChanging) {
                 replaceLostNodes(shard);
             }
@@ -148,7 +145,7 @@ final class SimulatedSentinel {
                 known = Math.max(known, last.status().getPromisedEpoch());
                 known = Math.max(known, last.status().getPosition().getEpoch());
             }
-            new Election(Ballot.by(id, shard, known + 1), ATTEMPTS).begin();
+            new Election(Ballot.by(id, interference.electing(shard), known + 1), ATTEMPTS).begin();
         }
     }
 
@@ -224,22 +221,13 @@ final class SimulatedSentinel {
                 endElection();
                 return;
             }
-            appoint(Objects.requireNonNull(replies.get(winner.getNodeId())), counted);
+            appoint(Objects.requireNonNull(replies.get(winner.getNodeId())));
         }
 
-        private void appoint(PromiseReply winner, List<PromiseReply> counted) {
+        private void appoint(PromiseReply winner) {
             var shard = ballot.shard();
-            var entry = ControlEntry.newBuilder()
-                    .setAppoint(Appoint.newBuilder()
-                            .setShard(shard.name())
-                            .setEpoch(ballot.epoch())
-                            .setMaster(winner.getNodeId())
-                            .setAfter(shard.epoch())
-                            .setCoordinator(ballot.coordinator()))
-                    .build();
-            cluster.propose(entry, outcome -> {
-                if (outcome.getAccepted()
-                        && ballot.isConfirmed(winner, cluster.shard(), counted, Ballot.Candidacy.OPEN)) {
+            cluster.propose(ballot.appointment(winner).build(), outcome -> {
+                if (outcome.getAccepted()) {
                     var request = ballot.leadRequest(winner, cluster.shard())
                             .setMap(cluster.map())
                             .build();
@@ -253,46 +241,35 @@ final class SimulatedSentinel {
         }
     }
 
-    /// Agrees with the master on how many replicas must have each acknowledged write, and stores this number in
-    /// the group's state.
-    private void agree(Shard shard) {
-        var last = verdict(shard.master()).observation();
-        if (last == null || Diagnosis.leadsSince(last.status()) < shard.epoch()) {
-            return;
+    private void agreeRegularly() {
+        if (isActive) {
+            agree(cluster.shard());
         }
-        var status = last.status();
-        if (!status.getStrictWaiting()
-                && status.getStrictReplicas() == shard.strictReplicas()
-                && (shard.strictReplicas() == 0 || toldNodes.equals(shard.nodeIds()))) {
-            return;
-        }
-        isAgreeing = true;
-        world.after(ANSWER_NS_MAX, () -> isAgreeing = false);
-        tellMaster(shard, shard.strictReplicas(), reply -> {
-            int replicas = interference.agree(reply).getStrictReplicas();
-            if (replicas != shard.strictReplicas()) {
-                var entry = ControlEntry.newBuilder()
-                        .setStrict(StrictReplicas.newBuilder()
-                                .setShard(shard.name())
-                                .setEpoch(shard.epoch())
-                                .setReplicas(replicas))
-                        .build();
-                cluster.propose(entry, outcome -> {
-                    if (outcome.getAccepted()) {
-                        tellMaster(shard, reply.getStrictReplicas(), again -> {});
-                    }
-                });
-            }
-        });
+        world.after(AGREE_NS, this::agreeRegularly);
     }
 
-    private void tellMaster(Shard shard, int replicas, Consumer<AgreeReply> then) {
-        var request = AgreeRequest.newBuilder()
-                .setStrictReplicas(replicas)
-                .addAllNodes(shard.nodeIds())
-                .build();
-        toldNodes = shard.nodeIds();
-        call(shard.master(), process -> process.agree(request), then);
+    /// Tells the master which replicas it may count, and commits its reply.
+    private void agree(Shard shard) {
+        var assumed = interference.assumedReply(shard);
+        if (assumed != null) {
+            commit(shard, assumed);
+            return;
+        }
+        var last = verdict(shard.master()).observation();
+        if (last != null && VoterAgreements.isOpen(shard, last.status())) {
+            soonOrLate(() -> call(
+                    shard.master(),
+                    process -> process.agree(shard.agreeRequest()),
+                    reply -> commit(shard, interference.agree(reply, shard))));
+        }
+    }
+
+    private void commit(Shard shard, AgreeReply reply) {
+        soonOrLate(() -> cluster.propose(shard.report(reply).build(), outcome -> {}));
+    }
+
+    private void soonOrLate(Runnable step) {
+        world.after(world.happens(LATE) ? world.milliseconds(1, 600) : 0, step);
     }
 
     /// Adds a node that has returned without its data as a replica, as soon as the old node at its address counts

@@ -43,7 +43,12 @@ final class Simulation {
     /// @param powerFailures how often all machines lost power at the same moment
     /// @param powerFailuresInWrites how many of those failures hit records that were not on disk yet
     record Verdict(
-            List<String> violations, long acknowledged, int epochs, int powerFailures, int powerFailuresInWrites) {
+            List<String> violations,
+            long acknowledged,
+            int epochs,
+            int powerFailures,
+            int powerFailuresInWrites,
+            VoterChanges changes) {
         /// Whether data was lost or a reply was wrong, as opposed to a shard that only stays unavailable.
         boolean isUnsafe() {
             return violations.stream().anyMatch(violation -> !violation.startsWith(NO_RECOVERY));
@@ -100,13 +105,14 @@ final class Simulation {
                 appends.answered(),
                 cluster.leaderships().count(),
                 faults.powerFailures(),
-                faults.powerFailuresInWrites());
+                faults.powerFailuresInWrites(),
+                cluster.changes());
     }
 
-    /// Whether a master leads, and all replicas have the same journal.
+    /// Whether a master leads, all nodes are voters, and all have the same journal.
     private boolean hasRecovered() {
         var processes = cluster.machines().stream().map(Machine::process).toList();
-        if (processes.contains(null)) {
+        if (processes.contains(null) || cluster.shard().agreeRequest().getNodesCount() != processes.size()) {
             return false;
         }
         var running = processes.stream().map(Objects::requireNonNull).toList();

@@ -3,51 +3,86 @@ package io.redpoll.chaos.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.ArrayList;
+import io.redpoll.chaos.simulation.Simulation.Verdict;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.ToLongFunction;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/// Runs shards in strict mode with all kinds of faults. `-Dsimulation.seed=N` repeats one run and prints its log;
-/// `-Dsimulation.seeds=N` sets the number of runs.
+/// Runs shards in strict mode with all kinds of faults, on all cores. `-Dseed=N` repeats one run and prints its log.
+/// `-Dsimulation.seeds=N` sets the number of runs, and `-Dsimulation.first=N` the first seed.
 class SimulationTest {
-    private static final int SEEDS = Integer.getInteger("simulation.seeds", 500);
+    private static final int SEEDS =
+            Integer.getInteger("simulation.seeds", Tier.current().pick(500, 500, 20_000));
     private static final long FIRST = Long.getLong("simulation.first", 0);
 
     /// Kept in a field, because a logger without references loses its level.
     private static final Logger LOG = Logger.getLogger("io.redpoll");
 
+    private final Queue<String> failures = new ConcurrentLinkedQueue<>();
+    private final Queue<Verdict> verdicts = new ConcurrentLinkedQueue<>();
+
     @BeforeAll
     static void logOnlyIfOneSeedIsChosen() {
-        LOG.setLevel(Long.getLong("simulation.seed") == null ? Level.OFF : Level.INFO);
+        LOG.setLevel(Seed.isGiven() ? Level.INFO : Level.OFF);
     }
 
     @Test
     void noAcknowledgedWriteIsLostAndNoReadIsWrong() {
-        var chosen = Long.getLong("simulation.seed");
-        var seeds = chosen == null ? LongStream.range(FIRST, FIRST + SEEDS) : LongStream.of(chosen);
-        var failures = new ArrayList<String>();
-        long acknowledged = 0;
-        long epochs = 0;
-        long powerFailures = 0;
-        long powerFailuresInWrites = 0;
-        for (long seed : seeds.toArray()) {
-            var verdict = Simulation.run(seed, new Interference());
-            if (!verdict.violations().isEmpty()) {
-                failures.add("-Dsimulation.seed=" + seed + " " + verdict.violations());
-            }
-            acknowledged += verdict.acknowledged();
-            epochs += verdict.epochs();
-            powerFailures += verdict.powerFailures();
-            powerFailuresInWrites += verdict.powerFailuresInWrites();
+        if (Seed.isGiven()) {
+            assertEquals(
+                    List.of(), Simulation.run(Seed.get(), new Interference()).violations());
+            return;
         }
+        LongStream.range(FIRST, FIRST + SEEDS).parallel().forEach(this::run);
+        long acknowledged = sum(Verdict::acknowledged);
+        long epochs = sum(Verdict::epochs);
+        var changes = verdicts.stream().map(Verdict::changes).reduce(VoterChanges.NONE, VoterChanges::plus);
         System.out.printf(
-                "%d acknowledged appends, %d epochs, %d power failures of all nodes, %d of them during a write%n",
-                acknowledged, epochs, powerFailures, powerFailuresInWrites);
-        assertEquals(List.of(), failures);
+                "Seeds %d to %d: %d acknowledged appends, %d epochs, %d power failures of all nodes, %d of them during a write, %s%n",
+                FIRST,
+                FIRST + SEEDS - 1,
+                acknowledged,
+                epochs,
+                sum(Verdict::powerFailures),
+                sum(Verdict::powerFailuresInWrites),
+                changes);
+        assertEquals(List.of(), List.copyOf(failures));
         assertTrue(acknowledged > epochs && epochs > 0, acknowledged + " appends in " + epochs + " epochs");
+        assertTrue(
+                changes.added() > 0
+                        && changes.removed() > 0
+                        && changes.electionsDuringChanges() > 0
+                        && changes.replicaCounts() > 0,
+                changes.toString());
+    }
+
+    private void run(long seed) {
+        try {
+            var verdict = Simulation.run(seed, new Interference());
+            verdicts.add(verdict);
+            if (!verdict.violations().isEmpty()) {
+                fail(seed, verdict.violations());
+            }
+        } catch (RuntimeException | AssertionError crash) {
+            fail(seed, crash);
+        }
+    }
+
+    /// Prints a failure at once, because a long run may not be awaited.
+    private void fail(long seed, Object reason) {
+        System.out.println("-Dseed=" + seed + " " + reason);
+        failures.add("-Dseed=" + seed);
+    }
+
+    private long sum(ToLongFunction<Verdict> figure) {
+        return verdicts.stream().mapToLong(figure).sum();
     }
 }

@@ -48,10 +48,6 @@ public final class Quorum {
         isVoter = rule;
     }
 
-    int size() {
-        return members.size();
-    }
-
     private boolean isVoter(Member member) {
         return member.isOnline() && isVoter.test(member.nodeId());
     }
@@ -69,6 +65,17 @@ public final class Quorum {
             count += end > 0 && end >= position && isVoter(member) ? 1 : 0;
         }
         return count;
+    }
+
+    /// The IDs of the followers, voters or not, that have the journal up to a position, and have said so in answer to
+    /// a message that was sent at `atNs` or later. The follower may have deleted its data since an older one.
+    List<String> holdersSince(long atNs, long position, Durability durability) {
+        return members.stream()
+                .filter(member -> member.isOnline()
+                        && member.progress().confirmedAtNs() - atNs >= 0
+                        && end(member, durability) >= position)
+                .map(Member::nodeId)
+                .toList();
     }
 
     /// How many voters have answered since a time and store the journal as strict mode requires.

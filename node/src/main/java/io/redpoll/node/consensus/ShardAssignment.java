@@ -120,7 +120,9 @@ public final class ShardAssignment {
     /// a cluster, every replica does.
     public boolean isVoter(SlotMap map, String nodeId) {
         var shard = map.shardOfNode(identity.nodeId());
-        return shard == null || shard.getReplicasList().contains(nodeId);
+        return shard == null
+                || (shard.getReplicasList().contains(nodeId)
+                        && !shard.getJoiningList().contains(nodeId));
     }
 
     private void noteThatUnknown(SlotMap map) {

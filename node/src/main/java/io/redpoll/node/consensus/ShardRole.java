@@ -2,6 +2,8 @@ package io.redpoll.node.consensus;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.proto.rpc.AgreeReply;
+import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.rpc.FollowReply;
 import io.redpoll.proto.rpc.FollowRequest;
 import io.redpoll.proto.rpc.Hello;
@@ -229,8 +231,11 @@ public final class ShardRole {
             refusal = refuseLead(request);
         }
         if (refusal == null && !isLeading(request.getEpoch())) {
-            agreement.beginLeading();
-            agreement.known(request.getStrictReplicas(), request.getNodesList());
+            agreement.obey(AgreeRequest.newBuilder()
+                    .setStrictReplicas(request.getStrictReplicas())
+                    .addAllNodes(request.getNodesList())
+                    .setVotersVersion(request.getVotersVersion())
+                    .build());
             begin(request.getEpoch(), request.getCoordinator());
         }
         return LeadReply.newBuilder()
@@ -269,7 +274,7 @@ public final class ShardRole {
 
     /// Begins to lead in an epoch. Either this node must have promised the epoch, or no other node can know of it.
     public void lead(long epoch, String coordinator) throws IOException {
-        agreement.beginLeading();
+        agreement.obey(AgreeRequest.getDefaultInstance());
         begin(epoch, coordinator);
     }
 
@@ -295,6 +300,13 @@ public final class ShardRole {
         LOG.log(Level.INFO, "MASTER MODE enabled: leading in epoch {0} from position {1}", new Object[] {
             Long.toString(epoch), Long.toString(journal.end())
         });
+    }
+
+    /// Tells a master which replicas it may count in strict mode: see [StrictAgreement]. A replica ignores the request.
+    public AgreeReply agree(AgreeRequest request) {
+        return leading
+                ? agreement.agree(request, identity.nodeId()).setEpoch(ledEpoch).build()
+                : AgreeReply.getDefaultInstance();
     }
 
     /// Stops leading. Returns when all writes in progress have ended.

@@ -1,103 +1,136 @@
 package io.redpoll.node.consensus;
 
 import io.redpoll.node.config.StrictConfig;
+import io.redpoll.node.config.StrictConfig.Durability;
 import io.redpoll.node.journal.Journal;
-import java.util.Collection;
+import io.redpoll.proto.rpc.AgreeReply;
+import io.redpoll.proto.rpc.AgreeRequest;
+import io.redpoll.proto.time.MonotonicClock;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
-/// What a master and the sentinels agree on in strict mode: how many replicas, `k`, must have a write before it is
-/// acknowledged.
+/// The master's side of its agreement with the sentinels in strict mode: which replicas it may count, and how many of
+/// them, `k`, must have a write before it is acknowledged. Safe for any thread.
 ///
-/// If `k + 1` of `n` nodes have the write, an election needs answers from `n - k` nodes. So the sentinels must know `k`
-/// before the first reply relies on it. Some changes, such as switching strict mode off, let elections succeed with
-/// fewer nodes. Before such a change takes effect, older writes are replicated to more nodes. Clients do not wait for
-/// that; meanwhile, elections need as many nodes as before.
+/// An election hears all voters except `k`, so every acknowledged write must be on `k + 1` voters. Before the sentinels
+/// change the voters or `k`, they need to know that this stays true. For future writes, the master obeys their newest
+/// request and never returns to an older one. For earlier writes, it reports which nodes have them all.
+///
+/// Nothing here is on disk, because a master that restarts needs an election, which tells it the current voters.
 public final class StrictAgreement {
-    private static final long SETTLED = -1;
+    /// Stands for a `k` of 0, with which a single node can win an election. No number of replicas is enough for that.
+    private static final int UNLIMITED = Integer.MAX_VALUE;
+
+    /// The end of the journal at some time after the last change of the request or of the configuration.
+    private record Barrier(long position, long atNs) {}
 
     private final Quorum quorum;
     private final Journal journal;
     private final BooleanSupplier hasSentinels;
+    private final MonotonicClock clock;
 
-    private volatile int replicas;
-    private volatile int known;
-    private volatile Set<String> electors = Set.of();
+    private volatile StrictConfig config = StrictConfig.OFF;
 
-    /// The end of the journal when the current change began.
-    private long settlingAt = SETTLED;
+    /// The request that this master obeys. It has no nodes until a sentinel has sent one.
+    private volatile AgreeRequest obeyed = AgreeRequest.getDefaultInstance();
 
-    /// Whether the sentinels have reported their stored `k` since this node began to lead.
-    private boolean isInformed;
+    private volatile Set<String> counted = Set.of();
+
+    /// The highest `k` that elections may rely on: the stored one, or one that this master has reported since. The
+    /// sentinels can commit a report at any time until the version changes.
+    private volatile int reliedOn = UNLIMITED;
+
+    private @Nullable Barrier barrier;
 
     /// @param hasSentinels whether there are sentinels, which could elect another master even if they do not reach this
     ///     node
-    public StrictAgreement(Quorum quorum, Journal journal, BooleanSupplier hasSentinels) {
+    public StrictAgreement(Quorum quorum, Journal journal, BooleanSupplier hasSentinels, MonotonicClock clock) {
         this.quorum = quorum;
         this.journal = journal;
         this.hasSentinels = hasSentinels;
+        this.clock = clock;
     }
 
-    /// How many replicas must have each acknowledged write; 0 if replies do not wait for replicas.
+    /// The configured `k`; 0 if replies do not wait for replicas.
     public int replicas() {
-        return replicas;
+        var now = config;
+        return now.isStrict() ? now.replicas() : 0;
     }
 
-    /// Whether the sentinels have stored the current value of [#replicas()]; true if there are no sentinels.
+    /// The version of the voters that this master obeys.
+    public long version() {
+        return obeyed.getVotersVersion();
+    }
+
+    /// Whether replies need not wait for the sentinels.
     public boolean isReached() {
-        return known == replicas || !hasSentinels.getAsBoolean();
+        int replicas = replicas();
+        return replicas == 0 || isEnough(replicas);
     }
 
-    /// Resets the state before this node begins to lead, because the node does not know which writes the previous
-    /// leader still had to replicate.
-    synchronized void beginLeading() {
-        settlingAt = SETTLED;
-        isInformed = false;
+    /// Whether every election finds a write that this many counted replicas have.
+    boolean isEnough(int replicas) {
+        return replicas >= reliedOn || !hasSentinels.getAsBoolean();
     }
 
-    /// Called when the sentinels report the `k` that they have stored. A new leader keeps that value at first if its
-    /// own configuration would let elections succeed with fewer nodes.
+    /// Whether the acknowledgements of a replica count.
+    public boolean isCounted(String nodeId) {
+        var nodes = counted;
+        return nodes.isEmpty() || nodes.contains(nodeId) || !hasSentinels.getAsBoolean();
+    }
+
+    /// Applies the configuration. Called by [StrictGate], once it holds replies by that configuration.
+    synchronized void configure(StrictConfig next) {
+        if (!next.equals(config)) {
+            config = next;
+            barrier = null;
+        }
+    }
+
+    /// Obeys a request, whatever its version. Called before this node begins to lead.
     ///
-    /// @param nodes the IDs of the nodes that take part in elections; empty if all nodes do
-    public synchronized void known(int stored, Collection<String> nodes) {
-        electors = Set.copyOf(nodes);
-        known = stored;
-        if (!isInformed && needsFewerVotes(stored, replicas)) {
-            replicas = stored;
+    /// @param request the default instance if no sentinel has elected this node
+    synchronized void obey(AgreeRequest request) {
+        obeyed = request;
+        counted = Set.copyOf(request.getNodesList());
+        reliedOn = reliedOn(request.getStrictReplicas());
+        barrier = null;
+    }
+
+    private static int reliedOn(int replicas) {
+        return replicas == 0 ? UNLIMITED : replicas;
+    }
+
+    /// Obeys a request unless it is outdated, and reports what the sentinels need for their next step.
+    ///
+    /// @param self the id of this node, which must be leading
+    synchronized AgreeReply.Builder agree(AgreeRequest request, String self) {
+        if (obeyed.getNodesCount() == 0 || request.getVotersVersion() > version()) {
+            obey(request);
         }
-        isInformed = true;
-    }
-
-    private static boolean needsFewerVotes(int now, int next) {
-        return now > 0 && (next == 0 || next > now);
-    }
-
-    /// Whether a node takes part in elections. Writes that only other nodes have can be lost in a failover.
-    public boolean isElector(String nodeId) {
-        var asked = electors;
-        return asked.isEmpty() || asked.contains(nodeId);
-    }
-
-    /// Called about ten times a second, and after a change of the configuration.
-    public synchronized void update(StrictConfig config) {
-        int wanted = config.isStrict() ? config.replicas() : 0;
-        if (needsFewerVotes(replicas, wanted) && !isSettled(wanted, config)) {
-            return;
+        int replicas = replicas();
+        var reply = AgreeReply.newBuilder().setStrictReplicas(replicas).setVotersVersion(version());
+        boolean hasReportedMore = reliedOn > Math.max(reliedOn(replicas), reliedOn(obeyed.getStrictReplicas()));
+        if (hasReportedMore || !request.equals(obeyed)) {
+            return reply.setNeedsNewVersion(true);
         }
-        settlingAt = SETTLED;
-        replicas = wanted;
-    }
-
-    private boolean isSettled(int wanted, StrictConfig config) {
-        if (settlingAt == SETTLED) {
-            settlingAt = journal.end();
+        reliedOn = Math.max(reliedOn, reliedOn(replicas));
+        var reached = barrier();
+        var durability = config.hasFile() ? config.durability() : Durability.MEMORY;
+        if (!config.needsDisk() || (journal.file().hasFile() && journal.file().durable() >= reached.position())) {
+            reply.addHolders(self);
         }
-        return quorum.holders(settlingAt, config.durability()) >= (wanted == 0 ? countOthers() : wanted);
+        return reply.addAllHolders(quorum.holdersSince(reached.atNs(), reached.position(), durability));
     }
 
-    /// How many other nodes take part in elections, whether or not they are connected.
-    private int countOthers() {
-        var asked = electors;
-        return asked.isEmpty() ? quorum.size() : asked.size() - 1;
+    private Barrier barrier() {
+        var known = barrier;
+        if (known == null) {
+            known = new Barrier(journal.end(), clock.nowNs());
+            barrier = known;
+        }
+        quorum.confirm(known.atNs());
+        return known;
     }
 }

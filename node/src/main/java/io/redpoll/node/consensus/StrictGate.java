@@ -76,6 +76,7 @@ public final class StrictGate implements ReplyGate {
             quorum.leaseMs(0);
         }
         config = next;
+        agreement.configure(next);
         release();
     }
 
@@ -122,7 +123,7 @@ public final class StrictGate implements ReplyGate {
     private boolean isSafe(long position, long madeAtNs) {
         var now = config;
         return now.isStrict()
-                ? agreement.isReached() && isReplicated(position, now) && isConfirmed(madeAtNs, now)
+                ? agreement.isEnough(now.replicas()) && isReplicated(position, now) && isConfirmed(madeAtNs, now)
                 : local.isSafe(position);
     }
 

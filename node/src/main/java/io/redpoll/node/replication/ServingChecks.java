@@ -96,7 +96,6 @@ final class ServingChecks {
 
     private void checkQuorum() {
         var now = strict.get();
-        agreement.update(now);
         long nowNs = nowNs();
         boolean isSavedHere = now.durability() == Durability.MEMORY
                 || member.data().journal().file().hasFile();

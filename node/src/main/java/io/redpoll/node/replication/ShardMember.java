@@ -114,7 +114,7 @@ public final class ShardMember implements AutoCloseable {
         leaderlessPause = new LeaderlessPause(state, data.dispatch().pauses(), timer);
         standalone = new StandaloneRole(identity, data, config, directory, disk);
         agreement = new StrictAgreement(
-                feeds.quorum(), journal, () -> standalone.hasSentinels() || hasSentinels.getAsBoolean());
+                feeds.quorum(), journal, () -> standalone.hasSentinels() || hasSentinels.getAsBoolean(), data.time());
         gate = new StrictGate(
                 journal,
                 feeds.quorum(),
@@ -144,7 +144,7 @@ public final class ShardMember implements AutoCloseable {
         feeds.upstream(admission::upstream);
         failover = new Failover(this, security);
         feeds.quorum()
-                .voters(nodeId -> effects.assignment().isVoter(state.slots(), nodeId) && agreement.isElector(nodeId));
+                .voters(nodeId -> effects.assignment().isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
         journal.file().onDurable(position -> master.durableMoved());
     }
 
@@ -165,7 +165,6 @@ public final class ShardMember implements AutoCloseable {
 
     /// Applies the settings of strict mode.
     public void configure(StrictConfig next) {
-        agreement.update(next);
         gate.configure(next);
     }
 
@@ -212,12 +211,10 @@ public final class ShardMember implements AutoCloseable {
         return role.follow(request);
     }
 
-    /// Receives the number of strict replicas that the sentinels have stored: how many replicas they assume to have
-    /// each acknowledged write. Replies with the number that this node uses.
-    AgreeReply agree(AgreeRequest request) {
-        agreement.known(request.getStrictReplicas(), request.getNodesList());
+    synchronized AgreeReply agree(AgreeRequest request) {
+        var reply = role.agree(request);
         gate.release();
-        return AgreeReply.newBuilder().setStrictReplicas(agreement.replicas()).build();
+        return reply;
     }
 
     synchronized PauseReply pause(PauseRequest request) {
@@ -261,6 +258,7 @@ public final class ShardMember implements AutoCloseable {
                 .setLinkUp(following != null && following.link() == Follower.Link.CONNECTED)
                 .setStrictReplicas(leading ? agreement.replicas() : 0)
                 .setStrictWaiting(leading && !agreement.isReached())
+                .setVotersVersion(agreement.version())
                 .setMissedLeader(
                         !checks.wasCurrent() && !hasWholeData() && (following == null || !following.hasLeadersData()));
     }
@@ -279,6 +277,7 @@ public final class ShardMember implements AutoCloseable {
     public synchronized void mapChanged(SlotMap map) {
         effects.assignment().apply(map);
         effects.holdCommandsWithoutLeader();
+        gate.release(); // a replica may have become a voter
     }
 
     /// Deletes all data and leaves the shard. The cluster map does not have this node any more.

@@ -44,7 +44,7 @@ class ShardRoleTest {
                 Leader.at("localhost", 1),
                 journal,
                 new ServingState(true, identity.nodeId()),
-                new StrictAgreement(new Quorum(), journal, () -> true),
+                new StrictAgreement(new Quorum(), journal, () -> true, nowNs::get),
                 new Lease(() -> nowNs.addAndGet(TimeUnit.SECONDS.toNanos(1))),
                 random);
     }

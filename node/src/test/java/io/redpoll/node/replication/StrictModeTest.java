@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.rpc.ClusterMap;
-import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -38,8 +38,6 @@ class StrictModeTest {
             .setSource(SHARD)
             .setTarget(OTHER)
             .build();
-
-    private static final List<String> WITH_REPLICA_AWAY = List.of("the master", "a replica", "a replica that is away");
 
     @TempDir
     Path directory;
@@ -148,58 +146,60 @@ class StrictModeTest {
         }
     }
 
-    /// Otherwise a replica that lacks an acknowledged write could be elected as soon as strict mode is off.
     @Test
-    void electionsNeedAsManyNodesAsBeforeUntilAllHaveTheWritesOfStrictMode() {
-        var others = List.of(master.status().getNodeId(), replica.nodeId(), "a replica that is away");
-        var agreed = AgreeRequest.newBuilder().setStrictReplicas(1).addAllNodes(others);
-        assertEquals(1, master.member.agree(agreed.build()).getStrictReplicas());
-        master.member.configure(StrictConfig.OFF);
-        replica.confirmDurable();
+    void aLeavingReplicaIsNotCountedEvenIfAnOlderRequestArrivesLate() {
+        assertSentinelsAreRemembered();
+        agree(2, 1, "another replica");
+        assertTrue(agree(1, 1, replica.nodeId(), "another replica").getNeedsNewVersion());
+        assertTrue(agree(2, 1, replica.nodeId(), "another replica").getNeedsNewVersion(), "the version is reused");
+        try (var writer = new TestClient(master.port)) {
+            writer.send("SET key value");
+            replica.awaitWrite("value");
+            replica.confirmUntil(
+                    "both nodes have the write on disk",
+                    () -> master.member.feeds().isAnyNodeAt(master.journal.end())
+                            && master.journal.file().durable() == master.journal.end());
+            assertNoReply(writer);
+            agree(3, 1, replica.nodeId());
+            replica.confirmUntil("the replica counts again", writer::hasReply);
+        }
+    }
+
+    @Test
+    void aReplicaIsAHolderWhenItHasAllEarlierWritesOnDisk() {
+        assertEquals("OK", master.call("CLIENT STRICT off"));
         assertEquals("OK", master.call("SET key value"));
-        assertEquals(1, master.member.agree(agreed.build()).getStrictReplicas());
-
-        agreed.clearNodes().addAllNodes(others.subList(0, 2));
+        replica.awaitWrite("value");
+        Await.until("the master has the write", () -> agree(1, 1).getHoldersCount() > 0);
+        replica.confirmReceived();
+        Await.until("the replica has it in memory", () -> master.member.feeds().isAnyNodeAt(master.journal.end()));
+        assertEquals(List.of(master.status().getNodeId()), agree(1, 1).getHoldersList());
         replica.confirmUntil(
-                "all nodes have the writes",
-                () -> master.member.agree(agreed.build()).getStrictReplicas() == 0);
+                "it is a holder", () -> agree(1, 1).getHoldersList().contains(replica.nodeId()));
     }
 
+    /// The sentinels may still commit the report, and then elect a replica that lacks the next writes.
     @Test
-    void aRestartDoesNotEndTheWaitForNodesWithoutTheWritesOfStrictMode() {
-        master.close();
-        master = new TestNode(directory, master.port, "--appendonly", "yes");
-        assertEquals(1, agreeWithReplicaAway());
-        assertEquals(1, agreeWithReplicaAway());
-    }
-
-    @Test
-    void aFailoverDoesNotEndTheWaitForNodesWithoutTheWritesOfStrictMode() {
+    void aMasterThatHasReportedStrictModeOffWaitsForANewVersion() {
+        assertSentinelsAreRemembered();
+        var strict = master.member.gate().config();
         master.member.configure(StrictConfig.OFF);
-        replica.confirmUntil(
-                "strict mode is off",
-                () -> master.member.agree(AgreeRequest.getDefaultInstance()).getStrictReplicas() == 0);
-        var promise = master.promise(100, "S");
-        assertTrue(master.shard
-                .lead(LeadRequest.newBuilder()
-                        .setEpoch(100)
-                        .setCoordinator("S")
-                        .setIncarnation(promise.getIncarnation())
-                        .setPosition(promise.getPosition())
-                        .setStrictReplicas(1)
-                        .addAllNodes(WITH_REPLICA_AWAY)
-                        .build())
-                .getLeading());
-        assertEquals(1, agreeWithReplicaAway());
+        assertEquals(0, agree(1, 1, replica.nodeId()).getStrictReplicas());
+        master.member.configure(strict);
+        assertTrue(master.status().getStrictWaiting());
+        assertTrue(agree(1, 1, replica.nodeId()).getNeedsNewVersion());
+        assertFalse(agree(2, 1, replica.nodeId()).getNeedsNewVersion());
+        assertFalse(master.status().getStrictWaiting());
     }
 
-    private int agreeWithReplicaAway() {
-        return master.member
-                .agree(AgreeRequest.newBuilder()
-                        .setStrictReplicas(1)
-                        .addAllNodes(WITH_REPLICA_AWAY)
-                        .build())
-                .getStrictReplicas();
+    /// @param counted the replicas that the master may count
+    private AgreeReply agree(long version, int strictReplicas, String... counted) {
+        return master.member.agree(AgreeRequest.newBuilder()
+                .setVotersVersion(version)
+                .setStrictReplicas(strictReplicas)
+                .addNodes(master.status().getNodeId())
+                .addAllNodes(List.of(counted))
+                .build());
     }
 
     /// With `strict-replicas 2`, the sentinels can elect a single node on the other side of a partition. So the
@@ -207,7 +207,7 @@ class StrictModeTest {
     @Test
     void aMasterThatIsCutOffFromItsSentinelsNeedsTheNumberThatTheyKnow() {
         assertSentinelsAreRemembered();
-        master.member.agree(AgreeRequest.newBuilder().setStrictReplicas(2).build());
+        agree(1, 2, replica.nodeId());
         master.hasSentinels = false;
         Await.until("two replicas are needed", () -> master.member.strictState().equals("waiting_for_sentinels"));
         try (var writer = new TestClient(master.port)) {

@@ -19,13 +19,13 @@ import io.redpoll.proto.rpc.Locate;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
-import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.failover.ShardSupervisors;
 import io.redpoll.sentinel.raft.ControlGroup;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -36,7 +36,6 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     /// The part of the caller's deadline that is reserved for the reply.
     private static final int ANSWER_MS = 200;
 
-    private static final int STATUS_MS_MAX = 1_000;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final ControlGroup group;
@@ -45,7 +44,6 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private final RpcChannels channels;
     private final Events events;
     private final NewNodeCheck newcomers;
-    private final LeavingReplicaCheck leavers;
     private final Supplier<String> advice;
     private final UnknownNodes unknown;
     private final ClusterMapRecovery adoption;
@@ -65,9 +63,6 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         this.channels = channels;
         this.events = events;
         this.newcomers = new NewNodeCheck(channels);
-        this.leavers = new LeavingReplicaCheck(
-                node -> channels.shard(node, STATUS_MS_MAX).status(StatusRequest.getDefaultInstance()),
-                (master, request) -> channels.shard(master, STATUS_MS_MAX).agree(request));
         this.unknown = new UnknownNodes(group, newcomers, events);
         group.listen(unknown);
         group.listen((before, after, entry) -> {
@@ -176,32 +171,33 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
     /// The same as the gRPC call, for callers in this process.
     public ProposalReply propose(Proposal proposal) throws IOException {
-        if (group.leader().isEmpty()
-                && LeavingReplicaCheck.affectsWrites(proposal, group.state().map())) {
-            throw new IOException("the sentinels have no leader");
-        }
-        var reply = checkAndCommit(proposal);
-        if (!reply.getAccepted()) {
-            leavers.cancel(proposal, reply.getMap());
-        }
-        return reply;
-    }
-
-    private ProposalReply checkAndCommit(Proposal proposal) throws IOException {
-        var objection = newcomers
-                .objection(proposal)
-                .or(() -> leavers.objection(proposal, group.state().map()));
+        var objection = newcomers.objection(proposal);
         if (objection.isPresent()) {
-            return ProposalReply.newBuilder()
-                    .setReason(objection.get())
-                    .setMap(group.state().map())
-                    .build();
+            return reply(objection);
         }
         var outcome = group.commit(ControlEntry.newBuilder().setProposal(proposal));
+        var node = proposal.hasForget()
+                ? proposal.getForget().getNodeId()
+                : proposal.getReplicate().getNodeId();
+        var leftShard = outcome.getMap().getShardsList().stream()
+                .filter(shard -> shard.getLeavingList().stream()
+                        .anyMatch(mark -> mark.getNodeId().equals(node)))
+                .findFirst();
+        if (outcome.getAccepted() && leftShard.isPresent()) {
+            return reply(supervisors.agreements().awaitRemoval(leftShard.get(), List.of(node)));
+        }
         return ProposalReply.newBuilder()
                 .setAccepted(outcome.getAccepted())
                 .setReason(outcome.getReason())
                 .setMap(outcome.getMap())
+                .build();
+    }
+
+    private ProposalReply reply(Optional<String> refusal) {
+        return ProposalReply.newBuilder()
+                .setAccepted(refusal.isEmpty())
+                .setReason(refusal.orElse(""))
+                .setMap(group.state().map())
                 .build();
     }
 

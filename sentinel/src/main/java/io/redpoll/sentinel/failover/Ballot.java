@@ -1,16 +1,19 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.proto.rpc.Appoint;
+import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.sentinel.state.Shard;
 import java.util.Collection;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// One attempt to elect a leader: builds the requests to the nodes and evaluates their answers. Does not send anything
 /// itself.
 ///
-/// @param shard the shard as it was when the election began
+/// @param shard the shard by whose voters the answers are counted
 /// @param epoch the epoch that the nodes are asked to promise
 /// @param coordinator identifies the process that runs the election
 public record Ballot(Shard shard, long epoch, String coordinator) {
@@ -69,12 +72,11 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     }
 
     /// Counts the answers.
-    public Outcome count(Collection<PromiseReply> replies, Candidacy candidacy) {
-        return count(shard, replies, candidacy);
-    }
-
-    private Outcome count(Shard known, Collection<PromiseReply> answers, Candidacy candidacy) {
-        var replies = counted(known, answers, candidacy);
+    public Outcome count(Collection<PromiseReply> all, Candidacy candidacy) {
+        var answers = all.stream()
+                .filter(reply -> shard.node(reply.getNodeId()).isPresent())
+                .toList();
+        var replies = counted(answers, candidacy);
         var wanted = candidacy.node();
         if (candidacy.isForced()) {
             return replies.stream()
@@ -83,12 +85,12 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                     .map(reply -> new Outcome(reply, ""))
                     .orElse(new Outcome(null, "the node did not promise epoch " + epoch));
         }
-        var electorate = electorate(known, wanted);
-        if (!MasterSelection.isQuorum(replies, electorate)) {
+        var electorate = electorate(wanted);
+        if (!MasterSelection.isQuorum(ofVoters(replies), electorate)) {
             return new Outcome(
                     null,
-                    "replication-mode strict: an election needs " + known.votesNeeded() + " of "
-                            + known.nodes().size()
+                    "replication-mode strict: an election needs " + shard.votesNeeded() + " of "
+                            + shard.voters().size()
                             + " nodes with all their data, or acknowledged writes could be lost"
                             + (replies.size() == answers.size()
                                     ? ""
@@ -114,55 +116,65 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     /// There is one exception in strict mode. A replica that was made a master may have so many followers that the
     /// former master cannot have acknowledged any write since then, while that replica may have. In that case all
     /// answers count.
-    private static Collection<PromiseReply> counted(
-            Shard known, Collection<PromiseReply> answers, Candidacy candidacy) {
+    private Collection<PromiseReply> counted(Collection<PromiseReply> answers, Candidacy candidacy) {
         var kept = answers.stream()
                 .filter(reply -> reply.getPosition().getEpoch() <= candidacy.newestEpoch())
                 .toList();
         var newer = answers.stream().filter(reply -> !kept.contains(reply)).toList();
-        boolean hasMoved = known.strictReplicas() > 0
-                && countComplete(kept) < known.votesNeeded()
-                && countComplete(newer) >= known.votesNeeded();
+        boolean hasMoved = shard.strictReplicas() > 0
+                && countComplete(kept) < shard.votesNeeded()
+                && countComplete(newer) >= shard.votesNeeded();
         return hasMoved ? answers : kept;
     }
 
-    private static long countComplete(Collection<PromiseReply> replies) {
+    private List<PromiseReply> ofVoters(Collection<PromiseReply> replies) {
+        var voters = shard.voters();
         return replies.stream()
+                .filter(reply -> voters.contains(reply.getNodeId()))
+                .toList();
+    }
+
+    private long countComplete(Collection<PromiseReply> replies) {
+        return ofVoters(replies).stream()
                 .filter(reply -> reply.getGranted() && reply.getCaughtUp())
                 .count();
     }
 
-    private MasterSelection.Electorate electorate(Shard known, @Nullable String wanted) {
+    private MasterSelection.Electorate electorate(@Nullable String wanted) {
         return new MasterSelection.Electorate(
-                known.nodes().size(),
-                known.votesNeeded(),
-                wanted == null ? known.master().getId() : wanted,
+                shard.voters().size(),
+                shard.votesNeeded(),
+                wanted == null ? shard.master().getId() : wanted,
                 shard.epoch() > 0,
-                wanted == null && known.strictReplicas() == 0);
+                wanted == null && shard.strictReplicas() == 0);
     }
 
-    /// Whether the same node still wins with the shard's state after the appointment. The former master may have
-    /// switched to strict mode during the election and acknowledged writes. Then more nodes must answer, or a node
-    /// with priority 0 must win. After the appointment, the former master can no longer switch.
-    ///
-    /// @param appointed the shard after the appointment
-    public boolean isConfirmed(
-            PromiseReply winner, Shard appointed, Collection<PromiseReply> replies, Candidacy candidacy) {
-        var again = count(appointed, replies, candidacy).winner();
-        return again != null && again.getNodeId().equals(winner.getNodeId());
+    /// The entry that makes the winner the master. In strict mode, it is refused if the voters have changed, because
+    /// the former master may have acknowledged writes that none of the counted nodes has.
+    public ControlEntry.Builder appointment(PromiseReply winner) {
+        return ControlEntry.newBuilder()
+                .setAppoint(Appoint.newBuilder()
+                        .setShard(shard.name())
+                        .setEpoch(epoch)
+                        .setMaster(winner.getNodeId())
+                        .setAfter(shard.epoch())
+                        .setCoordinator(coordinator)
+                        .setVotersVersion(shard.entry().getVotersVersion()));
     }
 
     /// Builds the request that tells the winner to lead.
     ///
     /// @param appointed the shard after the appointment
     public LeadRequest.Builder leadRequest(PromiseReply winner, Shard appointed) {
+        var voters = appointed.agreeRequest();
         return LeadRequest.newBuilder()
                 .setShardId(shard.id())
                 .setEpoch(epoch)
                 .setCoordinator(coordinator)
                 .setIncarnation(winner.getIncarnation())
                 .setPosition(winner.getPosition())
-                .setStrictReplicas(appointed.strictReplicas())
-                .addAllNodes(appointed.nodeIds());
+                .setStrictReplicas(voters.getStrictReplicas())
+                .addAllNodes(voters.getNodesList())
+                .setVotersVersion(voters.getVotersVersion());
     }
 }

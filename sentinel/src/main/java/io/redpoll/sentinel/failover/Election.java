@@ -1,7 +1,6 @@
 package io.redpoll.sentinel.failover;
 
 import io.grpc.StatusRuntimeException;
-import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Installed;
 import io.redpoll.proto.rpc.LeadRequest;
@@ -131,10 +130,15 @@ final class Election {
         if (!chosen.equals(shard.master())) {
             events.tell("+selected-slave", shard, chosen);
         }
-        appoint(ballot, chosen);
+        var appointment = group.propose(ballot.appointment(winner));
         var appointed = group.state().shard(shard.name()).orElse(shard);
-        if (!ballot.isConfirmed(winner, appointed, replies, candidacy)) {
-            return Result.failed("the shard has switched to strict mode during the election");
+        if (!appointment.getAccepted()) {
+            if (appointed.epoch() == shard.epoch()
+                    && appointed.entry().getVotersVersion() != shard.entry().getVotersVersion()) {
+                // The promises still hold, and may be enough for the new voters, too.
+                return conclude(new Ballot(appointed, ballot.epoch(), ballot.coordinator()), replies, candidacy);
+            }
+            throw new IOException("the group refused the new master: " + appointment.getReason());
         }
         var reply = lead(ballot.leadRequest(winner, appointed), chosen, shard.plain());
         if (reply.isPresent()) {
@@ -147,20 +151,6 @@ final class Election {
                 .filter(node -> !node.equals(chosen))
                 .toList();
         return new Result(chosen, ballot.epoch(), followers, "");
-    }
-
-    private void appoint(Ballot ballot, NodeEntry chosen) throws IOException {
-        var shard = ballot.shard();
-        var outcome = group.propose(ControlEntry.newBuilder()
-                .setAppoint(Appoint.newBuilder()
-                        .setShard(shard.name())
-                        .setEpoch(ballot.epoch())
-                        .setMaster(chosen.getId())
-                        .setAfter(shard.epoch())
-                        .setCoordinator(ballot.coordinator())));
-        if (!outcome.getAccepted()) {
-            throw new IOException("the group refused the new master: " + outcome.getReason());
-        }
     }
 
     /// Tells the chosen node to lead. Returns the reason if it does not; empty on success.

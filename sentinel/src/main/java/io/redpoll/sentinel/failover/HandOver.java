@@ -161,6 +161,7 @@ final class HandOver {
 
     private long countComplete(Shard shard) {
         return shard.nodes().stream()
+                .filter(node -> shard.voters().contains(node.getId()))
                 .flatMap(node -> status(node).stream())
                 .filter(StatusReply::getCaughtUp)
                 .count();

@@ -29,7 +29,7 @@ public final class MasterSelection {
 
     /// The facts about a shard that an election needs.
     ///
-    /// @param nodes the number of nodes
+    /// @param nodes the number of voters
     /// @param votesNeeded how many nodes must answer, so that every acknowledged write is on at least one of them
     /// @param master the id of the master in the map
     /// @param led whether the shard has ever had a leader
@@ -46,6 +46,8 @@ public final class MasterSelection {
 
     /// Whether enough nodes have promised, so that every acknowledged write is on one of them. A node that has not
     /// caught up may have lost writes, so it does not count unless all nodes have answered.
+    ///
+    /// @param replies of voters only
     public static boolean isQuorum(Collection<PromiseReply> replies, Electorate electorate) {
         var granted = replies.stream().filter(PromiseReply::getGranted).toList();
         return !electorate.led
@@ -69,7 +71,7 @@ public final class MasterSelection {
         if (!electorate.led) {
             return granted.stream().filter(electorate::isMaster).findFirst();
         }
-        return granted.size() == electorate.nodes
+        return granted.size() >= electorate.nodes
                 ? granted.stream()
                         .max(Comparator.<PromiseReply, Boolean>comparing(reply -> reply.getKeys() > 0)
                                 .thenComparing(order))

@@ -160,7 +160,8 @@ final class ShardSupervisor {
                         .setShard(name)
                         .setEpoch(epoch)
                         .setMaster(shard.master().getId())
-                        .setAfter(shard.epoch())));
+                        .setAfter(shard.epoch())
+                        .setVotersVersion(shard.entry().getVotersVersion())));
         events.note(name + " is led by " + shard.master().getHost() + ":"
                 + shard.master().getPort() + " since epoch " + epoch);
     }

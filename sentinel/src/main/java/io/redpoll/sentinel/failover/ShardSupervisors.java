@@ -32,7 +32,7 @@ public final class ShardSupervisors {
     private final Election election;
     private final EarlyRaftElection earlyElection;
     private final ReplicaDiscovery discovery;
-    private final StrictReplicaCounts strict;
+    private final VoterAgreements agreements;
     private final FailoverCounts counts;
     private final Map<String, ShardSupervisor> supervisors = new ConcurrentHashMap<>();
     private final AtomicBoolean onRound = new AtomicBoolean();
@@ -55,7 +55,7 @@ public final class ShardSupervisors {
         this.roundAtNs = clock.nowNs();
         this.election = new Election(group, channels, health, events, ownId);
         this.earlyElection = new EarlyRaftElection(group, health, events);
-        this.strict = new StrictReplicaCounts(group, channels, health, events, clock);
+        this.agreements = new VoterAgreements(group, channels, health, events, clock);
         this.discovery = new ReplicaDiscovery(group, channels, health, events);
     }
 
@@ -75,14 +75,18 @@ public final class ShardSupervisors {
         supervisors.keySet().retainAll(state.shards().stream().map(Shard::name).collect(Collectors.toSet()));
         boolean news = state.map().getNodesList().stream()
                 .anyMatch(node -> node.getFailing() != health.objectivelyDown().contains(node.getId()));
-        news |= state.shards().stream().anyMatch(strict::isOpen);
+        news |= state.shards().stream().anyMatch(agreements::isDue);
         boolean explores =
                 clock.nowNs() - roundAtNs >= ROUND_NS && state.shards().stream().anyMatch(Shard::plain);
         if ((news || explores) && onRound.compareAndSet(false, true)) {
             roundAtNs = clock.nowNs();
             Thread.ofVirtual().name("round").start(() -> makeRound(state));
         }
-        return isBusy || news;
+        return isBusy || news || state.shards().stream().anyMatch(agreements::isDueSoon);
+    }
+
+    public VoterAgreements agreements() {
+        return agreements;
     }
 
     public FailoverCounts counts() {
@@ -115,8 +119,8 @@ public final class ShardSupervisors {
                 }
             }
             for (var shard : state.shards()) {
-                if (strict.isOpen(shard)) {
-                    strict.agree(shard);
+                if (agreements.isDue(shard)) {
+                    agreements.agree(shard);
                 }
                 if (shard.plain()) {
                     discovery.explore(shard);

@@ -340,14 +340,23 @@ public final class SentinelCommands implements Family {
                         + " SENTINEL FAILOVER accepts that");
             }
         }
-        var names = shards.stream().map(Shard::name).toList();
         DeferredWork.reply(call, () -> {
-            for (var name : names) {
-                propose(ControlEntry.newBuilder()
-                        .setUnlearn(Unlearn.newBuilder().setShard(name)));
+            for (var shard : shards) {
+                forgetReplicas(shard);
             }
-            return reply -> reply.integer(names.size());
+            return reply -> reply.integer(shards.size());
         });
+    }
+
+    private void forgetReplicas(Shard shard) throws IOException {
+        propose(ControlEntry.newBuilder().setUnlearn(Unlearn.newBuilder().setShard(shard.name())));
+        var voters = shard.voters().subList(1, shard.voters().size()); // without the master
+        if (shard.strictReplicas() > 0 && !voters.isEmpty()) {
+            var refusal = plane.supervisors().agreements().awaitRemoval(shard.entry(), voters);
+            if (refusal.isPresent()) {
+                throw CommandException.error(refusal.get());
+            }
+        }
     }
 
     final Command flushconfig = runs("sentinel|flushconfig", ADMIN)

@@ -6,7 +6,6 @@ import io.redpoll.proto.rpc.ControlOutcome;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.NamedSettings;
 import io.redpoll.proto.rpc.NodeEntry;
-import io.redpoll.proto.rpc.ReplacedNode;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -15,8 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// The state that the group has committed, at one moment. Immutable, so that every thread can read it without a lock.
@@ -53,6 +50,11 @@ public final class ControlState {
                     this,
                     ControlOutcome.newBuilder().setReason(refusal.reason()).build());
         }
+    }
+
+    /// Whether an entry would change this state.
+    public boolean isChangedBy(ControlEntry entry) {
+        return !apply(entry).state().snapshot.equals(snapshot);
     }
 
     /// The new state, and the result of the entry.
@@ -107,34 +109,22 @@ public final class ControlState {
                         .build();
             }
             shards.add(shard(
-                    true,
-                    monitored.getShard(),
-                    byId(monitored.getNodesList()),
-                    Set.of(),
-                    Directives.of(own, true, sentinels)));
+                    true, monitored.getShard(), byId(monitored.getNodesList()), Directives.of(own, true, sentinels)));
         }
         var nodes = byId(snapshot.getMap().getNodesList());
-        var replaced =
-                snapshot.getReplacedList().stream().map(ReplacedNode::getNodeId).collect(Collectors.toSet());
         for (var entry : snapshot.getMap().getShardsList()) {
             var own = settings.getOrDefault(entry.getName(), Settings.getDefaultInstance());
             var merged = everyShard.toBuilder().mergeFrom(own).build();
-            shards.add(shard(false, entry, nodes, replaced, Directives.of(merged, false, sentinels)));
+            shards.add(shard(false, entry, nodes, Directives.of(merged, false, sentinels)));
         }
         return List.copyOf(shards);
     }
 
-    /// @param replaced ids of nodes that have lost their data
-    private static Shard shard(
-            boolean plain,
-            ShardEntry entry,
-            Map<String, NodeEntry> nodes,
-            Set<String> replaced,
-            Directives directives) {
+    private static Shard shard(boolean plain, ShardEntry entry, Map<String, NodeEntry> nodes, Directives directives) {
         var members = Stream.concat(Stream.of(entry.getMaster()), entry.getReplicasList().stream())
                 .map(id -> nodes.getOrDefault(id, NodeEntry.getDefaultInstance()))
                 .toList();
-        return new Shard(plain, entry, members, replaced.contains(entry.getMaster()), directives);
+        return new Shard(plain, entry, members, directives);
     }
 
     private static Map<String, NodeEntry> byId(List<NodeEntry> nodes) {

@@ -4,6 +4,7 @@ import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.AssignSlots;
+import io.redpoll.proto.rpc.CancelRemoval;
 import io.redpoll.proto.rpc.ChangeUsers;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
@@ -14,6 +15,7 @@ import io.redpoll.proto.rpc.CreateCluster;
 import io.redpoll.proto.rpc.Installed;
 import io.redpoll.proto.rpc.KeepData;
 import io.redpoll.proto.rpc.Learn;
+import io.redpoll.proto.rpc.LeavingVoter;
 import io.redpoll.proto.rpc.Locate;
 import io.redpoll.proto.rpc.MarkNode;
 import io.redpoll.proto.rpc.Monitor;
@@ -33,9 +35,11 @@ import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Applies one entry to one snapshot. Everything here is deterministic; see [ControlState].
 final class EntryApplier {
@@ -74,8 +78,10 @@ final class EntryApplier {
             case ADMIT -> admit(entry.getAdmit());
             case STRICT -> setStrict(entry.getStrict());
             case KEEP -> keepData(entry.getKeep());
+            case CANCEL_REMOVAL -> cancelRemoval(entry.getCancelRemoval());
             case CHANGE_NOT_SET -> throw new ChangeRefusedException("an entry without a change");
         }
+        tidyVoters();
         new SlotTransferChange(map).tidy();
         new SlotChange(map).tidy();
         if (!map.build().equals(before.getMap())) {
@@ -86,6 +92,32 @@ final class EntryApplier {
             state.setMap(map);
         }
         return state.build();
+    }
+
+    private void tidyVoters() {
+        var former = Stream.concat(
+                        before.getMonitoredList().stream().map(Monitored::getShard),
+                        before.getMap().getShardsList().stream())
+                .collect(Collectors.toMap(ShardEntry::getName, shard -> shard, (first, _) -> first));
+        shards().forEach(shard -> {
+            var was = former.get(shard.getName());
+            if (was != null && !was.equals(shard.build())) {
+                new VoterChange(shard).tidy(was);
+            }
+        });
+    }
+
+    /// The monitored masters, then the cluster's shards.
+    private Stream<ShardEntry.Builder> shards() {
+        return Stream.concat(
+                state.getMonitoredBuilderList().stream().map(Monitored.Builder::getShardBuilder),
+                map.getShardsBuilderList().stream());
+    }
+
+    private ShardEntry.Builder requireShard(String name) {
+        return shards().filter(shard -> shard.getName().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new ChangeRefusedException("no shard is called " + name));
     }
 
     private void propose(Proposal proposal) {
@@ -252,50 +284,85 @@ final class EntryApplier {
         if (node.equals(replicate.getMasterId())) {
             throw new ChangeRefusedException("Can't replicate myself");
         }
-        if (!map.getShards(shardLedBy(replicate.getMasterId()))
-                .getReplicasList()
-                .contains(node)) {
-            requireMasterIfStrict(node);
-        }
-        leaveShard(node, "To set a master the node must be empty and without assigned slots.");
-        int target = shardLedBy(replicate.getMasterId());
-        map.setShards(target, map.getShards(target).toBuilder().addReplicas(node));
-    }
-
-    /// Refuses to remove a node from its shard in strict mode while the master is down. The next election would
-    /// need one answer less, and could miss the only node that has an acknowledged write.
-    private void requireMasterIfStrict(String node) {
-        for (var shard : map.getShardsList()) {
-            boolean isOfShard =
-                    shard.getMaster().equals(node) || shard.getReplicasList().contains(node);
-            if (isOfShard
-                    && shard.getStrictReplicas() > 0
-                    && shard.getSlotsCount() > 0
-                    && map.getNodes(requireNode(shard.getMaster())).getFailing()) {
-                throw new ChangeRefusedException("replication-mode strict: the master of " + shard.getName()
-                        + " is down, and without this node acknowledged writes could be lost;"
-                        + " cluster-cli failover --force NODE accepts that");
-            }
+        var target = map.getShardsBuilder(shardLedBy(replicate.getMasterId()));
+        if (target.getReplicasList().contains(node)) {
+            new VoterChange(target).cancel(List.of(node));
+        } else if (requestRemoval(node, target.getId())) {
+            leaveShard(node, "To set a master the node must be empty and without assigned slots.");
+            map.getShardsBuilder(shardLedBy(replicate.getMasterId())).addReplicas(node);
         }
     }
 
     private void forget(String node) {
-        requireMasterIfStrict(node);
-        if (map.getNodes(requireNode(node)).getFailing()) {
+        replaced.forget(node);
+        if (!requestRemoval(node, "")) {
+            return;
+        }
+        if (isDown(node)) {
             giveUpMaster(node);
         }
         leaveShard(node, "Can't forget a master that has slots or replicas");
-        replaced.forget(node);
         map.removeNodes(indexOfNode(node));
+    }
+
+    /// Checks whether a node may leave its shard. A voter in strict mode is only marked as leaving.
+    ///
+    /// @param nextShardId see [LeavingVoter]
+    /// @return whether the node can leave at once
+    private boolean requestRemoval(String node, String nextShardId) {
+        var shard = shardWithDataOf(node).orElse(null);
+        if (shard == null) {
+            return true;
+        }
+        if (isDown(shard.getMaster()) && shard.getStrictReplicas() > 0) {
+            throw new ChangeRefusedException("replication-mode strict: the master of " + shard.getName()
+                    + " is down, and without this node acknowledged writes could be lost;"
+                    + " cluster-cli failover --force NODE accepts that");
+        }
+        if (isDown(shard.getMaster()) && !isDown(node)) {
+            throw new ChangeRefusedException("the master of " + shard.getName()
+                    + " is down, and this node may have the only copy of its data. Try again when the shard has a"
+                    + " master");
+        }
+        var voters = new VoterChange(shard);
+        if (!voters.isVoter(node)) {
+            return true;
+        }
+        voters.requestRemoval(node, nextShardId, this::isDown);
+        return false;
+    }
+
+    /// The shard of a node, if it has slots or is receiving some.
+    private Optional<ShardEntry.Builder> shardWithDataOf(String node) {
+        return map.getShardsBuilderList().stream()
+                .filter(shard -> shard.getMaster().equals(node)
+                        || shard.getReplicasList().contains(node))
+                .filter(shard -> shard.getSlotsCount() > 0
+                        || map.getMovesList().stream()
+                                .anyMatch(move -> move.getTarget().equals(shard.getId()))
+                        || map.getTransfersList().stream()
+                                .anyMatch(transfer -> transfer.getTarget().equals(shard.getId())))
+                .findFirst();
+    }
+
+    private boolean isDown(String node) {
+        return map.getNodes(requireNode(node)).getFailing();
+    }
+
+    private void cancelRemoval(CancelRemoval cancel) {
+        var shard = requireShard(cancel.getShard());
+        if (cancel.getNodeIdsList().stream().noneMatch(new VoterChange(shard)::isMember)) {
+            throw new ChangeRefusedException("the nodes have left " + shard.getName());
+        }
+        new VoterChange(shard).cancel(cancel.getNodeIdsList());
     }
 
     /// If the node is a master, replaces it in the map by one of its running replicas. The following election decides
     /// which node leads, and no longer waits for the former master.
     private void giveUpMaster(String node) {
         for (var shard : map.getShardsBuilderList()) {
-            var successor = shard.getReplicasList().stream()
-                    .filter(id -> !map.getNodes(requireNode(id)).getFailing())
-                    .findFirst();
+            var successor =
+                    shard.getReplicasList().stream().filter(id -> !isDown(id)).findFirst();
             if (shard.getMaster().equals(node) && successor.isPresent()) {
                 var left = without(shard.build(), successor.get());
                 shard.setMaster(successor.get())
@@ -344,23 +411,28 @@ final class EntryApplier {
     }
 
     private void setStrict(StrictReplicas strict) {
+        var voters = new VoterChange(requireShard(strict.getShard()));
         int monitored = indexOfMonitored(strict.getShard());
-        if (monitored >= 0) {
-            var shard = withStrict(state.getMonitored(monitored).getShard(), strict);
-            state.setMonitored(
-                    monitored, state.getMonitored(monitored).toBuilder().setShard(shard));
-            return;
+        for (var left : voters.confirm(strict)) {
+            if (monitored >= 0) {
+                removeReplica(state.getMonitoredBuilder(monitored), left.getNodeId());
+            } else if (left.getNextShardId().isEmpty()) {
+                replaced.remove(left.getNodeId());
+            } else if (!voters.staysInShard(left)) {
+                moveReplica(left, voters.shard());
+            }
         }
-        int index = indexOfShard(strict.getShard())
-                .orElseThrow(() -> new ChangeRefusedException("no shard is called " + strict.getShard()));
-        map.setShards(index, withStrict(map.getShards(index), strict));
     }
 
-    private static ShardEntry withStrict(ShardEntry shard, StrictReplicas strict) {
-        if (shard.getEpoch() != strict.getEpoch()) {
-            throw new ChangeRefusedException("epoch " + shard.getEpoch() + " has begun");
+    /// Moves a former voter to its next shard. It stays where it is if that shard no longer exists.
+    private void moveReplica(LeavingVoter left, ShardEntry.Builder from) {
+        for (var target : map.getShardsBuilderList()) {
+            if (target.getId().equals(left.getNextShardId())) {
+                var others = without(from.build(), left.getNodeId());
+                from.clearReplicas().addAllReplicas(others);
+                target.addReplicas(left.getNodeId());
+            }
         }
-        return shard.toBuilder().setStrictReplicas(strict.getReplicas()).build();
     }
 
     private void keepData(KeepData keep) {
@@ -385,6 +457,9 @@ final class EntryApplier {
         }
         String master = appoint.getMaster();
         var next = shard.toBuilder().setEpoch(appoint.getEpoch());
+        if (shard.getStrictReplicas() > 0) {
+            new VoterChange(next).requireVersion(appoint.getVotersVersion());
+        }
         if (master.equals(shard.getMaster())) {
             return next.build();
         }
@@ -437,7 +512,7 @@ final class EntryApplier {
             }
         }
         int index = requireNode(node.getId());
-        replaced.forget(node.getId());
+        replaced.located(node.getId());
         map.setNodes(index, node.toBuilder().setFailing(map.getNodes(index).getFailing()));
     }
 
@@ -512,6 +587,7 @@ final class EntryApplier {
             return;
         }
         var nodes = new ArrayList<NodeEntry>();
+        var displaced = new ArrayList<String>();
         boolean known = false;
         for (var other : monitored.getNodesList()) {
             if (other.getId().equals(node.getId())) {
@@ -521,34 +597,46 @@ final class EntryApplier {
                 nodes.add(node);
                 shard.setMaster(node.getId());
                 known = true;
-            } else if (!sameAddress(other, node) || other.getId().equals(shard.getMaster())) {
-                nodes.add(other);
             } else {
-                // The new node has taken over this replica's address, so the replica is removed.
-                var left = without(shard.build(), other.getId());
-                shard.clearReplicas().addAllReplicas(left);
+                nodes.add(other);
+                if (sameAddress(other, node) && !other.getId().equals(shard.getMaster())) {
+                    displaced.add(other.getId()); // the new node has taken over this replica's address
+                }
             }
         }
         if (!known) {
             nodes.add(node);
             shard.addReplicas(node.getId());
         }
-        state.setMonitored(
-                index, monitored.toBuilder().setShard(shard).clearNodes().addAllNodes(nodes));
+        var next = state.getMonitoredBuilder(index).setShard(shard).clearNodes().addAllNodes(nodes);
+        displaced.forEach(replica -> removeOrMark(next, replica));
     }
 
     private void unlearn(String name) {
-        int index = requireMonitored(name);
-        var monitored = state.getMonitored(index);
-        var master = monitored.getShard().getMaster();
-        state.setMonitored(
-                index,
-                monitored.toBuilder()
-                        .setShard(monitored.getShard().toBuilder().clearReplicas())
-                        .clearNodes()
-                        .addAllNodes(monitored.getNodesList().stream()
-                                .filter(node -> node.getId().equals(master))
-                                .toList()));
+        var monitored = state.getMonitoredBuilder(requireMonitored(name));
+        List.copyOf(monitored.getShard().getReplicasList()).forEach(replica -> removeOrMark(monitored, replica));
+    }
+
+    private static void removeOrMark(Monitored.Builder monitored, String replica) {
+        var voters = new VoterChange(monitored.getShardBuilder());
+        if (voters.isVoter(replica)) {
+            voters.markLeaving(replica, "");
+        } else {
+            removeReplica(monitored, replica);
+        }
+    }
+
+    private static void removeReplica(Monitored.Builder monitored, String replica) {
+        var replicas = without(monitored.getShard(), replica);
+        var nodes = monitored.getNodesList().stream()
+                .filter(node -> !node.getId().equals(replica))
+                .toList();
+        monitored
+                .clearNodes()
+                .addAllNodes(nodes)
+                .getShardBuilder()
+                .clearReplicas()
+                .addAllReplicas(replicas);
     }
 
     /// Adds a sentinel. If it has a new id or a new address, its old entry is replaced.

@@ -6,6 +6,7 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ReplacedNode;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 ///
 /// A node that starts with an empty directory has a new id at the old address. It joins the shard of the old node as a
 /// replica. The old node leaves the map, at once if it is a replica, otherwise when another node has become master.
+/// In strict mode, the master must confirm that first: see [VoterChange].
 ///
 /// The old node may still exist: its machine may have got another address and start late. So this class stores the
 /// shards of replaced nodes, and such a node joins its shard again when it announces itself.
@@ -47,7 +49,7 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
         var shard = map.getShards(shardOf(former.getId()));
         remember(former.getId(), shard.getId());
         if (!shard.getMaster().equals(former.getId())) {
-            remove(former.getId());
+            removeOrMark(former.getId());
         }
     }
 
@@ -102,13 +104,35 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
 
     /// Removes a former master from the map if another node has replaced it.
     void removeIfReplaced(String formerMaster) {
-        if (state.getReplacedList().stream()
-                .anyMatch(replaced -> replaced.getNodeId().equals(formerMaster))) {
-            remove(formerMaster);
+        if (contains(formerMaster)) {
+            removeOrMark(formerMaster);
         }
     }
 
-    private void remove(String replica) {
+    boolean contains(String node) {
+        return state.getReplacedList().stream()
+                .anyMatch(replaced -> replaced.getNodeId().equals(node));
+    }
+
+    /// Called when a node of the map has announced an address. If it was replaced, it stays after all.
+    void located(String node) {
+        if (contains(node)) {
+            forget(node);
+            map.getShardsBuilderList().forEach(shard -> new VoterChange(shard).cancel(List.of(node)));
+        }
+    }
+
+    private void removeOrMark(String replica) {
+        var voters = new VoterChange(map.getShardsBuilder(shardOf(replica)));
+        if (voters.isVoter(replica)) {
+            voters.markLeaving(replica, "");
+        } else {
+            remove(replica);
+        }
+    }
+
+    /// Removes a replica from its shard and from the map.
+    void remove(String replica) {
         for (int i = map.getNodesCount() - 1; i >= 0; i--) {
             if (map.getNodes(i).getId().equals(replica)) {
                 map.removeNodes(i);

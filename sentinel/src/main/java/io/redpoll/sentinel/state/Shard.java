@@ -1,7 +1,11 @@
 package io.redpoll.sentinel.state;
 
+import io.redpoll.proto.rpc.AgreeReply;
+import io.redpoll.proto.rpc.AgreeRequest;
+import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.StrictReplicas;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,9 +14,7 @@ import java.util.Optional;
 /// @param plain whether the shard is not part of a cluster: its nodes have no map, and are only told which master to
 ///     follow
 /// @param nodes the master first, then the replicas in the entry's order
-/// @param isMasterReplaced whether the master has lost its data, and the new node at its address is a replica already
-public record Shard(
-        boolean plain, ShardEntry entry, List<NodeEntry> nodes, boolean isMasterReplaced, Directives directives) {
+public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Directives directives) {
     public String name() {
         return entry.getName();
     }
@@ -31,10 +33,43 @@ public record Shard(
         return entry.getStrictReplicas();
     }
 
-    /// How many nodes must answer in an election, so that every acknowledged write is on at least one of them.
+    /// The ids of the nodes that count in an election. In strict mode, a new replica must catch up first.
+    public List<String> voters() {
+        return nodeIds().stream()
+                .filter(id -> !entry.getJoiningList().contains(id))
+                .toList();
+    }
+
+    /// How many voters must answer in an election, so that every acknowledged write is on at least one of them.
     public int votesNeeded() {
-        int voters = isMasterReplaced ? nodes.size() - 1 : nodes.size();
-        return strictReplicas() == 0 ? 1 : Math.max(1, voters - strictReplicas());
+        return strictReplicas() == 0 ? 1 : Math.max(1, voters().size() - strictReplicas());
+    }
+
+    /// Whether a voter is about to be removed, which needs the master's confirmation.
+    public boolean isLeaving(String id) {
+        return entry.getLeavingList().stream().anyMatch(mark -> mark.getNodeId().equals(id));
+    }
+
+    /// Tells the master which nodes it may count in strict mode.
+    public AgreeRequest agreeRequest() {
+        return AgreeRequest.newBuilder()
+                .setStrictReplicas(strictReplicas())
+                .addAllNodes(
+                        voters().stream().filter(id -> !isLeaving(id)).sorted().toList())
+                .setVotersVersion(entry.getVotersVersion())
+                .build();
+    }
+
+    /// The entry that commits the master's reply to [#agreeRequest()].
+    public ControlEntry.Builder report(AgreeReply reply) {
+        return ControlEntry.newBuilder()
+                .setStrict(StrictReplicas.newBuilder()
+                        .setShard(name())
+                        .setEpoch(reply.getEpoch())
+                        .setReplicas(reply.getStrictReplicas())
+                        .setVotersVersion(entry.getVotersVersion())
+                        .addAllHolders(reply.getHoldersList())
+                        .setNextVersion(reply.getNeedsNewVersion() ? reply.getVotersVersion() + 1 : 0));
     }
 
     /// The node that should lead, whether or not it does.

@@ -1,7 +1,6 @@
 package io.redpoll.sentinel.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -23,24 +22,42 @@ class BallotTest {
 
     /// Otherwise writes that exist only on the former master and the other replica would be lost.
     @Test
-    void masterThatBecomesStrictDuringAnElectionChangesHowManyNodesMustBeHeard() {
-        var ballot = Ballot.by("sentinel", shard(1, 0), 2);
-        assertNotNull(ballot.count(ONE, Ballot.Candidacy.OPEN).winner());
-        assertTrue(ballot.isConfirmed(promise("a"), shard(2, 0), ONE, Ballot.Candidacy.OPEN));
-        assertFalse(ballot.isConfirmed(promise("a"), shard(2, 1), ONE, Ballot.Candidacy.OPEN));
-        assertTrue(ballot.isConfirmed(promise("a"), shard(2, 1), TWO, Ballot.Candidacy.OPEN));
+    void strictModeChangesHowManyNodesMustBeHeard() {
+        assertNotNull(Ballot.by("sentinel", shard(1, 0), 2)
+                .count(ONE, Ballot.Candidacy.OPEN)
+                .winner());
+        var strict = Ballot.by("sentinel", shard(1, 1), 2);
+        assertNull(strict.count(ONE, Ballot.Candidacy.OPEN).winner());
+        assertNotNull(strict.count(TWO, Ballot.Candidacy.OPEN).winner());
     }
 
     /// The excluded replica may be the only one that has a write which was acknowledged in strict mode.
     @Test
-    void masterThatBecomesStrictDuringAnElectionChangesWhoWins() {
-        var ballot = Ballot.by("sentinel", shard(1, 0), 2);
+    void strictModeChangesWhoWins() {
         var excluded = at("b", 1, 200).toBuilder().setReplicaPriority(0).build();
         var replies = List.of(at("a", 1, 100), excluded);
-        var winner = winner(ballot, replies, Ballot.Candidacy.OPEN);
-        assertEquals("a", winner.getNodeId());
-        assertTrue(ballot.isConfirmed(winner, shard(2, 0), replies, Ballot.Candidacy.OPEN));
-        assertFalse(ballot.isConfirmed(winner, shard(2, 1), replies, Ballot.Candidacy.OPEN));
+        assertEquals(
+                "a",
+                winner(Ballot.by("sentinel", shard(1, 0), 2), replies, Ballot.Candidacy.OPEN)
+                        .getNodeId());
+        assertEquals(
+                "b",
+                winner(Ballot.by("sentinel", shard(1, 1), 2), replies, Ballot.Candidacy.OPEN)
+                        .getNodeId());
+    }
+
+    @Test
+    void joiningAndRemovedReplicasDoNotVote() {
+        var shard = shard(1, 1);
+        var joining =
+                new Shard(false, shard.entry().toBuilder().addJoining("a").build(), shard.nodes(), shard.directives());
+        var ballot = Ballot.by("sentinel", joining, 2);
+        assertNull(ballot.count(List.of(promise("a"), promise("removed")), Ballot.Candidacy.OPEN)
+                .winner());
+        assertEquals(
+                "b",
+                winner(ballot, List.of(promise("b"), at("removed", 1, 9)), Ballot.Candidacy.OPEN)
+                        .getNodeId());
     }
 
     @Test
@@ -67,7 +84,6 @@ class BallotTest {
         var kept = Ballot.Candidacy.withDataUpTo(1);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 2, 7));
         assertEquals("a", winner(ballot, replies, kept).getNodeId());
-        assertTrue(ballot.isConfirmed(replies.get(1), shard(3, 1), replies, kept));
 
         var withMaster = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 1, 400));
         assertEquals("m", winner(ballot, withMaster, kept).getNodeId());
@@ -111,6 +127,6 @@ class BallotTest {
                 .setMaster("m")
                 .setEpoch(epoch)
                 .setStrictReplicas(strictReplicas);
-        return new Shard(false, entry.build(), nodes, false, new Directives(2, 1_000, 60_000, 1, "", "", true));
+        return new Shard(false, entry.build(), nodes, new Directives(2, 1_000, 60_000, 1, "", "", true));
     }
 }

@@ -92,7 +92,7 @@ class DiagnosisTest {
                 .setMaster("m")
                 .addReplicas("r")
                 .build();
-        var shard = new Shard(isPlain, entry, nodes, false, new Directives(2, 1_000, 60_000, 1, "", "", true));
+        var shard = new Shard(isPlain, entry, nodes, new Directives(2, 1_000, 60_000, 1, "", "", true));
         var verdicts = Map.of("m", master, "r", replica);
         return Diagnosis.of(shard, node -> verdicts.getOrDefault(node.getId(), Verdict.UNKNOWN));
     }

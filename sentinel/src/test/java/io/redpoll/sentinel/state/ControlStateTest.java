@@ -31,7 +31,6 @@ import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.SetSlot;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.SlotRange;
-import io.redpoll.proto.rpc.StrictReplicas;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -207,18 +206,6 @@ class ControlStateTest {
         assertEquals(4, state.map().getNodesCount());
     }
 
-    /// The new node has no data and cannot vote until there is a master.
-    @Test
-    void masterThatHasLostItsDataIsNotCountedTwiceInStrictMode() {
-        create();
-        accept(ControlEntry.newBuilder()
-                .setStrict(StrictReplicas.newBuilder().setShard("shard-1").setReplicas(1)));
-        assertEquals(1, state.shard("shard-1").orElseThrow().votesNeeded());
-        accept(mark(1));
-        accept(admit(8, 7000));
-        assertEquals(1, state.shard("shard-1").orElseThrow().votesNeeded());
-    }
-
     @Test
     void newNodeJoinsTheShardThatItNames() {
         accept(proposal()
@@ -244,29 +231,6 @@ class ControlStateTest {
         assertEquals(List.of(id(9), id(3)), state.map().getShards(0).getReplicasList());
         accept(proposal().setForget(ForgetNode.newBuilder().setNodeId(id(3))));
         refuse("node " + id(3) + " does not belong to this cluster", admit(3, 7007));
-    }
-
-    /// Otherwise fewer nodes would have to answer in the next election, and none of them might have the last
-    /// writes.
-    @Test
-    void noNodeLeavesAStrictShardWhileItsMasterIsDown() {
-        create();
-        accept(ControlEntry.newBuilder()
-                .setStrict(StrictReplicas.newBuilder().setShard("shard-1").setReplicas(1)));
-        accept(mark(1));
-        var refusal =
-                "replication-mode strict: the master of shard-1 is down, and without this node acknowledged writes"
-                        + " could be lost; cluster-cli failover --force NODE accepts that";
-        refuse(refusal, proposal().setForget(ForgetNode.newBuilder().setNodeId(id(1))));
-        refuse(refusal, proposal().setForget(ForgetNode.newBuilder().setNodeId(id(3))));
-        refuse(
-                refusal,
-                proposal().setReplicate(Replicate.newBuilder().setNodeId(id(3)).setMasterId(id(2))));
-        accept(proposal().setReplicate(Replicate.newBuilder().setNodeId(id(3)).setMasterId(id(1))));
-
-        accept(ControlEntry.newBuilder()
-                .setAppoint(Appoint.newBuilder().setShard("shard-1").setEpoch(1).setMaster(id(3))));
-        accept(proposal().setForget(ForgetNode.newBuilder().setNodeId(id(1))));
     }
 
     @Test

@@ -1,0 +1,160 @@
+package io.redpoll.sentinel.failover;
+
+import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.rpc.CancelRemoval;
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.StatusReply;
+import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.sentinel.channel.RpcChannels;
+import io.redpoll.sentinel.event.Events;
+import io.redpoll.sentinel.health.Health;
+import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.state.Shard;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/// Tells masters in strict mode which replicas they may count, and commits their replies. The state machine decides
+/// what a reply changes, and refuses an outdated one. So any sentinel and any thread may do this at any time.
+public final class VoterAgreements {
+    private static final int ANSWER_MS_MAX = 1_000;
+    private static final long PAUSE_NS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long PAUSE_NS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    /// How long a client waits for the removal of a voter.
+    private static final long REMOVAL_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+
+    /// The last question to a master.
+    ///
+    /// @param version of the voters
+    /// @param pauseNs how long to wait before asking again with the same version; it doubles each time
+    private record Question(long version, long atNs, long pauseNs) {}
+
+    private final ControlGroup group;
+    private final RpcChannels channels;
+    private final Health health;
+    private final Events events;
+    private final MonotonicClock clock;
+
+    /// By the name of the shard.
+    private final Map<String, Question> questions = new ConcurrentHashMap<>();
+
+    VoterAgreements(ControlGroup group, RpcChannels channels, Health health, Events events, MonotonicClock clock) {
+        this.group = group;
+        this.channels = channels;
+        this.health = health;
+        this.events = events;
+        this.clock = clock;
+    }
+
+    /// Whether a master and the sentinels have something to agree on.
+    ///
+    /// @param master the master's last status
+    public static boolean isOpen(Shard shard, StatusReply master) {
+        var entry = shard.entry();
+        boolean isChanging = entry.getJoiningCount() > 0
+                || entry.getLeavingCount() > 0
+                || master.getVotersVersion() != entry.getVotersVersion();
+        return Diagnosis.leadsSince(master) >= shard.epoch()
+                && (master.getStrictWaiting()
+                        || master.getStrictReplicas() != shard.strictReplicas()
+                        || (shard.strictReplicas() > 0 && isChanging));
+    }
+
+    /// Whether the shard's master is to be asked now.
+    boolean isDue(Shard shard) {
+        var observation = health.of(shard.master(), shard).observation();
+        if (observation == null || !isOpen(shard, observation.status())) {
+            questions.remove(shard.name());
+            return false;
+        }
+        return lastQuestion(shard)
+                .map(last -> clock.nowNs() - last.atNs() >= last.pauseNs())
+                .orElse(true);
+    }
+
+    /// Whether the shard's master is to be asked again in less than the usual time between two ticks. A replica that
+    /// joins needs only milliseconds if there is little data.
+    boolean isDueSoon(Shard shard) {
+        return lastQuestion(shard).filter(last -> last.pauseNs() < PAUSE_NS_MAX).isPresent();
+    }
+
+    private Optional<Question> lastQuestion(Shard shard) {
+        return Optional.ofNullable(questions.get(shard.name()))
+                .filter(last -> last.version() == shard.entry().getVotersVersion());
+    }
+
+    /// Asks the master, and commits its reply if that changes the shard. Blocks until both are done.
+    void agree(Shard shard) throws IOException {
+        long pauseNs = lastQuestion(shard)
+                .map(last -> Math.min(PAUSE_NS_MAX, last.pauseNs() * 2))
+                .orElse(PAUSE_NS_MIN);
+        try {
+            askAndCommit(shard);
+        } finally {
+            questions.put(shard.name(), new Question(shard.entry().getVotersVersion(), clock.nowNs(), pauseNs));
+        }
+    }
+
+    private void askAndCommit(Shard shard) throws IOException {
+        ControlEntry.Builder report;
+        try {
+            report = shard.report(channels.shard(shard.master(), ANSWER_MS_MAX).agree(shard.agreeRequest()));
+        } catch (StatusRuntimeException unanswered) {
+            return; // the health checks report a master that does not answer
+        }
+        if (group.state().isChangedBy(report.build()) && group.propose(report).getAccepted()) {
+            group.state().shard(shard.name()).ifPresent(now -> note(shard, now));
+        }
+    }
+
+    private void note(Shard before, Shard now) {
+        if (now.strictReplicas() == before.strictReplicas() && now.voters().equals(before.voters())) {
+            return;
+        }
+        events.note(
+                now.strictReplicas() == 0
+                        ? now.name() + " no longer replicates strictly: writes can be lost in a failover"
+                        : "%s replicates strictly: %d of its replicas have each acknowledged write, and an election needs %d of its %d voters"
+                                .formatted(
+                                        now.name(),
+                                        now.strictReplicas(),
+                                        now.votesNeeded(),
+                                        now.voters().size()));
+    }
+
+    /// Waits until voters that were marked as leaving have left their shard. If that takes too long, it cancels their
+    /// removal, because the master may need them to acknowledge writes.
+    ///
+    /// @param before the shard when they were marked, or earlier
+    /// @return why they have not left; empty if they have
+    /// @throws IOException if the group does not answer; the removal then continues
+    public Optional<String> awaitRemoval(ShardEntry before, List<String> leaving) throws IOException {
+        var refusal = "replication-mode strict: the master of " + before.getName() + " has not confirmed that the other"
+                + " nodes have all acknowledged writes. The replica was not removed. Try again when the master and the"
+                + " other replicas are connected and have caught up";
+        long beganNs = clock.nowNs();
+        while (clock.nowNs() - beganNs < REMOVAL_NS_MAX) {
+            var shard = group.state().shard(before.getName()).orElse(null);
+            if (shard == null) {
+                return Optional.empty();
+            }
+            if (shard.entry().getVotersVersion() > before.getVotersVersion()
+                    && leaving.stream().noneMatch(shard::isLeaving)) {
+                // Outside a cluster, a replica that is running is found again at once.
+                boolean hasLeft = shard.plain() || leaving.stream().noneMatch(shard.nodeIds()::contains);
+                return hasLeft ? Optional.empty() : Optional.of(refusal);
+            }
+            askAndCommit(shard);
+            clock.parkNs(this, PAUSE_NS_MIN);
+        }
+        var cancel = CancelRemoval.newBuilder().setShard(before.getName()).addAllNodeIds(leaving);
+        boolean isCancelled = group.propose(ControlEntry.newBuilder().setCancelRemoval(cancel))
+                .getAccepted();
+        return isCancelled ? Optional.of(refusal) : Optional.empty();
+    }
+}
