@@ -165,6 +165,12 @@ class SentinelClientsTest {
         sentinels.forEach(sentinel -> servers.server(sentinel).resume());
         awaitFollowing(master);
         awaitMasterWithData(servers);
+
+        Await.until(
+                "the master confirms that its replicas are forgotten",
+                PATIENCE,
+                () -> Long.valueOf(1).equals(Wire.ask(sentinels.getFirst(), "SENTINEL", "RESET", "*")));
+        awaitMasterWithData(servers); // needs a replica that was found again
     }
 
     private static void awaitMasterWithData(LocalServers servers) {

@@ -1,10 +1,14 @@
 package io.redpoll.chaos.scenario;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Machines;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -59,6 +63,20 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                     cluster.kill(master);
                     cluster.restart(master); // before or after another node leads
                 }),
+                new Fault("replica removed and added again", master -> {
+                    var replica = anyReplica(master);
+                    Await.until(
+                            replica + " is removed",
+                            PATIENCE,
+                            () -> "OK".equals(Wire.ask(replica, "CLUSTER", "RESET")));
+                    workloads.awaitAnswersOf(List.of(master));
+                    assertEquals("OK", Wire.ask(master, "CLUSTER", "MEET", replica.host(), "" + replica.port()));
+                    var masterId = id(master);
+                    Await.until(
+                            replica + " is added",
+                            PATIENCE,
+                            () -> "OK".equals(Wire.ask(replica, "CLUSTER", "REPLICATE", masterId)));
+                }),
                 new Fault("master's directory lost", master -> {
                     cluster.kill(master);
                     cluster.loseData(master);
@@ -102,6 +120,18 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                     healAfterFailover.run(master);
                     cluster.restart(master);
                 }),
+                new Fault("replica removed during a partition", master -> {
+                    var leaving = replicas(master).getFirst();
+                    var other = replicas(master).getLast();
+                    var id = id(leaving);
+                    var minority = List.of(master, leaving);
+                    network.partition(List.of(leaving), allExcept(minority));
+                    Await.until(leaving + " is down", PATIENCE, () -> isDown(id, other));
+                    network.partition(minority, allExcept(minority));
+                    assertInstanceOf(Wire.Failure.class, Wire.ask(other, "CLUSTER", "FORGET", id));
+                    workloads.awaitAnswersOf(List.of(master));
+                    network.heal();
+                }),
                 new Fault("all addresses changed", master -> {
                     killAll();
                     machines.changeAddresses();
@@ -140,6 +170,16 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
             all.forEach(server -> machines.disk(server).repair());
             cluster.restartAll();
         });
+    }
+
+    private static String id(ClusterServer node) throws IOException {
+        return String.valueOf(Wire.ask(node, "CLUSTER", "MYID"));
+    }
+
+    private static boolean isDown(String id, ClusterServer asked) throws IOException {
+        return String.valueOf(Wire.ask(asked, "CLUSTER", "NODES"))
+                .lines()
+                .anyMatch(line -> line.startsWith(id) && line.contains("fail"));
     }
 
     private void killAll() throws InterruptedException {
