@@ -230,6 +230,7 @@ public final class Node implements AutoCloseable {
                         persistence.rewriter(),
                         persistence.saver(),
                         MonotonicClock.SYSTEM),
+                sessions,
                 () -> ReplicationConfig.of(config),
                 stateDirectory.path(),
                 disk,

@@ -5,6 +5,7 @@ import static io.redpoll.testing.Need.OTHER_PROGRAMS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lettuce.core.ReadFrom;
@@ -20,6 +21,7 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -42,7 +44,7 @@ class SentinelClientsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /// One test, because each step depends on the previous one: clients find the master, the master fails, they find
-    /// the new one, the old one returns as a replica.
+    /// the new one, the old one returns as a replica, and an operator asks for another failover.
     @Test
     void clientsFindTheMasterBeforeAndAfterAFailover(LocalServers servers) throws Exception {
         var master = start(servers, 1000);
@@ -89,6 +91,23 @@ class SentinelClientsTest {
         servers.server(master).startAndAwait(LocalServers.START);
         awaitFollowing(master);
         Await.until("the old master has what it missed", PATIENCE, () -> "py".equals(Wire.ask(master, "GET", "after")));
+
+        assertPlannedFailoverDisconnectsClients(sentinels.getFirst());
+    }
+
+    private static void assertPlannedFailoverDisconnectsClients(ClusterServer sentinel) throws IOException {
+        var address =
+                assertInstanceOf(List.class, Wire.ask(sentinel, "SENTINEL", "get-master-addr-by-name", "mymaster"));
+        var host = String.valueOf(address.getFirst());
+        int port = Integer.parseInt(String.valueOf(address.getLast()));
+        try (var writer = new Wire(host, port);
+                var subscriber = new Wire(host, port)) {
+            assertEquals("OK", writer.ask("SET", "k", "1"));
+            assertEquals(List.of("subscribe", "news", 1L), subscriber.ask("SUBSCRIBE", "news"));
+            assertEquals("OK", Wire.ask(sentinel, "SENTINEL", "FAILOVER", "mymaster"));
+            assertThrows(EOFException.class, writer::read);
+            assertThrows(EOFException.class, subscriber::read);
+        }
     }
 
     private static void awaitFollowing(ClusterServer replica) {

@@ -40,6 +40,12 @@ public interface Connection {
     /// Sends all replies, then closes.
     void closeAfterReply();
 
+    /// Lets the command in progress end, sends all replies, then closes. Runs no further commands. A command that waits
+    /// for a key or for replicas ends with the error `UNBLOCKED`.
+    default void closeAfterCommand() {
+        closeAfterReply();
+    }
+
     /// Closes at once.
     void close();
 

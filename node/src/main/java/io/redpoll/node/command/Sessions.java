@@ -137,6 +137,15 @@ public final class Sessions {
         return bytesSent.sum();
     }
 
+    /// Closes the connections of all clients except replicas, each after its command in progress. Returns at once.
+    public void disconnectClients() {
+        for (var session : all()) {
+            if (!session.isReplica()) {
+                session.connection().closeAfterCommand();
+            }
+        }
+    }
+
     /// All clients, in no particular order. Clients that connect or disconnect meanwhile may be missing.
     public Collection<Session> all() {
         return sessionOfId.values();

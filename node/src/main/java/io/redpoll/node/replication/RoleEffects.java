@@ -8,9 +8,14 @@ import io.redpoll.node.consensus.ShardRole;
 import io.redpoll.node.consensus.StrictGate;
 import java.io.IOException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// Carries out the effects of a change of this node's role on clients, on its followers, and on the link to its master.
 /// Used under the lock of [ShardMember].
+///
+/// Outside a cluster, clients are disconnected when the sentinels make this node step down, promote it, or give it
+/// another master, because many clients ask the sentinels for the master only when they connect. Redis Sentinel sends
+/// CLIENT KILL for the same reason.
 final class RoleEffects implements ShardRole.Node {
     private static final String HAS_OTHER_DATA = "the new master lacks a write that its replicas may have";
 
@@ -22,10 +27,15 @@ final class RoleEffects implements ShardRole.Node {
     private final LeaderlessPause leaderlessPause;
     private final MasterLinks master;
     private final ServingChecks checks;
+    private final Runnable disconnectClients;
     private final ShardRole role;
     private final ShardAssignment assignment;
     private final StandaloneRole standalone;
 
+    /// The master that this node followed last, even if an election has ended the link; null if it has led since.
+    private @Nullable Leader lastMaster;
+
+    /// @param disconnectClients does nothing in a cluster, or if no sentinels watch this node
     /// @param newRole creates the role whose changes this object carries out
     RoleEffects(
             LocalData data,
@@ -37,6 +47,7 @@ final class RoleEffects implements ShardRole.Node {
             MasterLinks master,
             ServingChecks checks,
             StandaloneRole standalone,
+            Runnable disconnectClients,
             Function<ShardRole.Node, ShardRole> newRole) {
         this.data = data;
         this.feeds = feeds;
@@ -47,6 +58,7 @@ final class RoleEffects implements ShardRole.Node {
         this.master = master;
         this.checks = checks;
         this.standalone = standalone;
+        this.disconnectClients = disconnectClients;
         this.role = newRole.apply(this);
         this.assignment = new ShardAssignment(role, this);
     }
@@ -80,6 +92,9 @@ final class RoleEffects implements ShardRole.Node {
     @Override
     public void holdCommands() {
         leaderlessPause.begin();
+        if (role.isLeading()) { // it steps down next
+            disconnectClients.run();
+        }
     }
 
     @Override
@@ -124,6 +139,7 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public void leads() {
+        lastMaster = null;
         data.dispatch().lookAgain();
         leaderlessPause.end();
     }
@@ -135,6 +151,15 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public void follow(Leader target) throws IOException {
+        if (lastMaster == null || !lastMaster.isAt(target)) {
+            disconnectClients.run();
+        }
+        followAndKeepClients(target);
+    }
+
+    /// Follows a master that no sentinel has chosen, as for REPLICAOF.
+    void followAndKeepClients(Leader target) throws IOException {
+        lastMaster = target;
         var following = master.current();
         if (following != null && following.suits(target)) {
             return;
@@ -145,11 +170,16 @@ final class RoleEffects implements ShardRole.Node {
         master.stop();
         standalone.remember(role.ledEpoch(), target);
         data.state().restrict(ServingState.FOLLOWER);
-        holdCommandsWithoutLeader();
         data.state().master(target.host() + ":" + target.port());
         var opened = master.open(target);
         checks.checkStaleness();
+        holdCommandsWithoutLeader();
         master.start(opened);
+    }
+
+    /// Whether this node has followed a master since it last led.
+    boolean wasReplica() {
+        return lastMaster != null;
     }
 
     /// Holds commands back while this node does not know who leads, and lets them continue when it does.

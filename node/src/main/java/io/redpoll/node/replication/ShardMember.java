@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.redpoll.node.cluster.SlotMap;
+import io.redpoll.node.command.Sessions;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.consensus.EpochTables;
@@ -84,6 +85,7 @@ public final class ShardMember implements AutoCloseable {
     private final ServingChecks checks;
     private final Failover failover;
     private final BooleanSupplier hasSentinels;
+    private final Sessions sessions;
 
     /// @param hasSentinels whether any sentinel monitors this node
     public ShardMember(
@@ -91,6 +93,7 @@ public final class ShardMember implements AutoCloseable {
             Address self,
             PeerSecurity security,
             LocalData data,
+            Sessions sessions,
             Supplier<ReplicationConfig> config,
             Path directory,
             Disk disk,
@@ -100,6 +103,7 @@ public final class ShardMember implements AutoCloseable {
         this.identity = identity;
         this.self = self;
         this.data = data;
+        this.sessions = sessions;
         this.config = config;
         this.hasSentinels = hasSentinels;
         var journal = data.journal();
@@ -137,6 +141,7 @@ public final class ShardMember implements AutoCloseable {
                 master,
                 checks,
                 standalone,
+                this::disconnectSentinelClients,
                 node -> new ShardRole(node, identity, here, journal, state, agreement, lease, random));
         role = effects.role();
         admission =
@@ -189,7 +194,7 @@ public final class ShardMember implements AutoCloseable {
         }
         try {
             master.stop();
-            effects.follow(found);
+            effects.followAndKeepClients(found);
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "Cannot follow " + found + ": writing this node's role to disk failed", e);
         }
@@ -204,7 +209,20 @@ public final class ShardMember implements AutoCloseable {
     }
 
     synchronized LeadReply lead(LeadRequest request) throws IOException {
-        return role.lead(request);
+        boolean wasReplica = effects.wasReplica();
+        var reply = role.lead(request);
+        if (wasReplica && reply.getLeading()) {
+            disconnectSentinelClients();
+        }
+        return reply;
+    }
+
+    /// Makes clients ask the sentinels again: see [RoleEffects]. Without sentinels, the role was changed by FAILOVER on
+    /// another node, which keeps the clients, as in Redis.
+    private void disconnectSentinelClients() {
+        if (!data.state().isClusterEnabled() && (standalone.hasSentinels() || hasSentinels.getAsBoolean())) {
+            sessions.disconnectClients();
+        }
     }
 
     synchronized FollowReply follow(FollowRequest request) throws IOException {
@@ -307,7 +325,7 @@ public final class ShardMember implements AutoCloseable {
 
     /// REPLICAOF: follows the server at an address, whatever data is here. Waits for the disk.
     synchronized void replicaOf(String host, int port) throws IOException {
-        effects.follow(Leader.at(host, port));
+        effects.followAndKeepClients(Leader.at(host, port));
     }
 
     /// REPLICAOF NO ONE: becomes the leader in a new epoch, and no longer waits for the sentinels that watched this
@@ -363,7 +381,7 @@ public final class ShardMember implements AutoCloseable {
 
     /// Follows the node that was told to lead, which has all data of this one.
     synchronized void followSuccessor(Leader successor) throws IOException {
-        effects.follow(successor);
+        effects.followAndKeepClients(successor);
     }
 
     // Requests of followers.

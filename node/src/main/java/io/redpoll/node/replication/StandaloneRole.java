@@ -43,7 +43,7 @@ final class StandaloneRole {
     /// Follows or leads as before the restart, or as the configuration says.
     ///
     /// @param loaded what was found on disk; null without an append-only file
-    void resume(ShardRole role, ShardRole.Node node, @Nullable AofLoadResult loaded, StrictConfig strict)
+    void resume(ShardRole role, RoleEffects node, @Nullable AofLoadResult loaded, StrictConfig strict)
             throws IOException {
         var last = LastRole.read(directory, disk);
         this.last = last;
@@ -54,7 +54,7 @@ final class StandaloneRole {
         role.hasLed(last == null ? 0 : last.ledEpoch());
         var master = whom(last);
         if (master != null) {
-            node.follow(master);
+            node.followAndKeepClients(master);
         } else if (last != null && last.following() != null) {
             role.lead(role.nextEpoch(), role.ownCoordinator());
         } else {

@@ -95,6 +95,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Whether the rest of its requests waits until the event loop has served its other clients.
     private boolean hasYielded;
 
+    /// Whether the connection closes when its session stops waiting: see [#closeAfterCommand()].
+    private boolean closesAfterCommand;
+
     private boolean counted;
     private boolean isGone;
 
@@ -209,7 +212,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         bytesReceived += received.readableBytes();
         sessions.received(received.readableBytes());
         var kept = pending;
-        if (session.isClosing()) {
+        if (session.isClosing() || closesAfterCommand) {
             received.release();
             return;
         }
@@ -547,7 +550,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         session.active(time.nowNs()); // a command may have waited for longer than `timeout`
         hasYielded = false;
-        runPending();
+        if (!closesAfterCommand) {
+            runPending();
+        } else if (!session.isWaiting()) {
+            session.closing();
+        }
         flush();
         if (!session.isWaiting() && mayReadOn()) {
             channel.config().setAutoRead(true);
@@ -559,6 +566,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         channel.eventLoop().execute(() -> {
             session.closing();
             flush();
+        });
+    }
+
+    @Override
+    public void closeAfterCommand() {
+        channel.eventLoop().execute(() -> {
+            closesAfterCommand = true;
+            var waiting = session.waiting();
+            if (waiting == null) {
+                goOn();
+            } else {
+                waiting.unblock(CommandException.UNBLOCKED);
+            }
         });
     }
 

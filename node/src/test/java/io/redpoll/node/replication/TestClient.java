@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 
@@ -47,6 +48,17 @@ final class TestClient implements AutoCloseable {
     boolean hasReply() {
         try {
             return in.available() > 0;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Waits for the next byte. Returns true if the node closes the connection instead of sending one.
+    boolean isClosedByNode() {
+        try {
+            return in.read() < 0;
+        } catch (SocketException reset) {
+            return true;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

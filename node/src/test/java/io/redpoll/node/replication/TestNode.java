@@ -84,6 +84,7 @@ final class TestNode implements AutoCloseable {
     final Recovery recovery;
     final Rewriter rewriter;
     final Keyspace keyspace;
+    final Sessions sessions = new Sessions();
     private final ServingState state;
     private final Expirer expirer;
     private final RespServer server;
@@ -155,6 +156,7 @@ final class TestNode implements AutoCloseable {
                     new ShardMember.Address("127.0.0.1", port, serverConfig.rpcPort()),
                     security,
                     new LocalData(dispatch, expirer, cuts, recovery, rewriter, saver, MonotonicClock.SYSTEM),
+                    sessions,
                     () -> ReplicationConfig.of(config),
                     directory,
                     disk,
@@ -162,7 +164,6 @@ final class TestNode implements AutoCloseable {
                     timer,
                     () -> hasSentinels);
             member.configure(StrictConfig.of(config));
-            var sessions = new Sessions();
             var users = new Users(new AclLog(() -> 0, session -> "", clock, new AuditLog()), () -> false);
             dispatch.commands(CommandTable.of(
                     new ClientCommands(sessions, users, keyspace.databases(), () -> false),

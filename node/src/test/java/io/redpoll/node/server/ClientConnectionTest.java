@@ -106,6 +106,27 @@ class ClientConnectionTest {
     }
 
     @Test
+    void closeAfterCommandSendsItsReplyAndRunsNoMore() {
+        var channel = connect(new Limits(1));
+        channel.pipeline().fireChannelRead(request());
+        var session = ran.getFirst();
+        session.await(() -> {});
+        channel.pipeline().fireChannelRead(request());
+        session.connection().closeAfterCommand();
+        channel.runPendingTasks();
+        assertTrue(channel.isOpen());
+
+        session.reply().ok();
+        session.wake();
+        channel.runPendingTasks();
+        ByteBuf reply = channel.readOutbound();
+        assertEquals("+OK\r\n", reply.toString(StandardCharsets.US_ASCII));
+        assertFalse(channel.isOpen());
+        assertEquals(1, ran.size());
+        reply.release();
+    }
+
+    @Test
     void onlyAnIdleClientIsClosed() {
         var channel = connect(new Limits(1));
         elapsedNs += TimeUnit.SECONDS.toNanos(IDLE_SECONDS);
