@@ -316,6 +316,10 @@ public final class ControlPlane implements AutoCloseable {
                     if (!isNew && isReplaced()) {
                         throw new IOException("the group has removed this sentinel while it was down");
                     }
+                    // Tools take the entry in the map as proof that the group no longer depends on its former members.
+                    if (group.isChangingMembers()) {
+                        throw new IOException("the group is still changing its members");
+                    }
                     group.propose(ControlEntry.newBuilder().setJoin(self));
                 }
                 if (isNew) {

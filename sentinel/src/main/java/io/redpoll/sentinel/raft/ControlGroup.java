@@ -56,6 +56,10 @@ public final class ControlGroup implements AutoCloseable {
     /// The timeout for transferring the leadership to this member.
     private static final long LEADERSHIP_MS_MAX = 3_000;
 
+    /// How long the leader waits for a reply of a new member before it abandons the change of members. Ratis's default
+    /// leaves 3 s for the first reply, which a process that has just started on a busy machine misses.
+    private static final TimeDuration NEW_MEMBER_SILENCE_MAX = TimeDuration.valueOf(15, TimeUnit.SECONDS);
+
     private final List<Member> founders;
     private final Peer self;
     private final PeerSecurity security;
@@ -138,6 +142,14 @@ public final class ControlGroup implements AutoCloseable {
         return configured().stream().noneMatch(peer -> peer.id().equals(self.id()));
     }
 
+    /// Whether the members are changing, so that a decision still needs a majority of the former members, too (joint
+    /// consensus).
+    ///
+    /// @throws IOException if this member is closing
+    public boolean isChangingMembers() throws IOException {
+        return !server.getDivision(GROUP).getRaftConf().getPreviousPeers().isEmpty();
+    }
+
     /// Whether this sentinel was removed from the group. A removed member finds this out after an election timeout.
     public boolean isRemoved() {
         return server.getLifeCycleState().isClosingOrClosed() || isUnknownToLeader();
@@ -147,8 +159,8 @@ public final class ControlGroup implements AutoCloseable {
     /// at once, because a group of two is less available than a group of one: its majority needs both.
     ///
     /// @param existing the members of the group
-    /// @param outsiders other sentinels that want to join, ordered by address; if two join together, the one with
-    ///     the lower address sends the request for both
+    /// @param outsiders other sentinels that want to join, ordered by address. Two that join together may both send
+    ///     the request, because each may know the other or not; the group accepts only one
     /// @throws IOException if the group did not agree, for instance because it has no majority; if two new members
     ///     are needed and there is only one; or if this sentinel was accepted but does not know it yet
     public void enter(List<Peer> existing, List<Peer> outsiders, Predicate<Member> isGone) throws IOException {
@@ -163,11 +175,7 @@ public final class ControlGroup implements AutoCloseable {
             if (outsiders.isEmpty()) {
                 throw new IOException("waiting for a third sentinel");
             }
-            var other = outsiders.getFirst();
-            if (other.member().toString().compareTo(self.member().toString()) < 0) {
-                throw new IOException("will join together with " + other.member());
-            }
-            next.add(other);
+            next.add(outsiders.getFirst());
         }
         try {
             change(client.to(existing), existing, next);
@@ -252,6 +260,7 @@ public final class ControlGroup implements AutoCloseable {
         RaftServerConfigKeys.Rpc.setRequestTimeout(properties, max);
         // A group of one accepts two members at once: see enter().
         RaftServerConfigKeys.LeaderElection.setMemberMajorityAdd(properties, true);
+        RaftServerConfigKeys.setStagingTimeout(properties, NEW_MEMBER_SILENCE_MAX);
         RaftServerConfigKeys.Rpc.setSleepTime(properties, TimeDuration.valueOf(50, TimeUnit.MILLISECONDS));
         // Otherwise Ratis would stop its server, but not the process, after the process was suspended for a minute.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(36_500, TimeUnit.DAYS));
