@@ -18,6 +18,7 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.rpc.Role;
+import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -130,6 +131,41 @@ class ClusterCliTest {
         };
         assertEquals(1, run("", "create", at(0), at(1), "--replicas", "1", "--yes", "--timeout", "0"));
         assertTrue(screen.contains("still missing: master " + at(0) + ", replica " + at(1)), screen);
+    }
+
+    @Test
+    void createWaitsUntilThreeNodesRunASentinel() {
+        sentinel.onProposal = proposal -> {
+            var reply = create(proposal);
+            runSentinelsIn(0);
+            return reply;
+        };
+        assertEquals(1, run("", "create", at(0), at(1), at(2), "--yes", "--timeout", "0"), () -> screen);
+        assertTrue(screen.contains("only 1 of 3 sentinels in the nodes has joined"), screen);
+    }
+
+    @Test
+    void createWaitsUntilEveryNodeKnowsTheSentinels() {
+        sentinel.onProposal = proposal -> {
+            var reply = create(proposal);
+            runSentinelsIn(0);
+            var behind = nodes.get(2).status;
+            runSentinelsIn(0, 1, 2);
+            nodes.get(2).status = behind;
+            return reply;
+        };
+        assertEquals(1, run("", "create", at(0), at(1), at(2), "--yes", "--timeout", "0"), () -> screen);
+        assertTrue(screen.contains("node " + at(2) + " knows only 1 of 3 sentinels"), screen);
+    }
+
+    @Test
+    void createDoesNotWaitForMoreSentinelsInTwoNodes() {
+        sentinel.onProposal = proposal -> {
+            var reply = create(proposal);
+            runSentinelsIn(0);
+            return reply;
+        };
+        assertEquals(0, run("", "create", at(0), at(1), "--replicas", "1", "--yes"), () -> screen);
     }
 
     @Test
@@ -294,6 +330,17 @@ class ClusterCliTest {
         assertEquals(0, run("", "check", at(3)), () -> screen);
         assertFalse(screen.contains("[ERR]"), screen);
         assertTrue(screen.contains("[OK] all 16384 slots belong to a shard"), screen);
+    }
+
+    @Test
+    void checkFailsUntilThreeNodesRunASentinel() {
+        makeCluster();
+        runSentinelsIn(0);
+        assertEquals(1, run("", "check", "--sentinels", sentinel.address().toString()), () -> screen);
+        assertTrue(screen.contains("[ERR] only 1 of 3 sentinels in the nodes has joined"), screen);
+
+        runSentinelsIn(0, 1, 2);
+        assertEquals(0, run("", "check", "--sentinels", sentinel.address().toString()), () -> screen);
     }
 
     @Test
@@ -629,6 +676,17 @@ class ClusterCliTest {
 
     private void makeCluster() {
         assertEquals(0, run("", "create", at(0), at(1), at(2), at(3), "--replicas", "1", "--yes"), () -> screen);
+    }
+
+    /// Lists the sentinels inside these nodes in the map, and gives that map to all nodes.
+    private void runSentinelsIn(int... hosts) {
+        var map = sentinel.map.toBuilder().clearSentinels();
+        for (int host : hosts) {
+            map.addSentinels(
+                    SentinelEntry.newBuilder().setId(nodes.get(host).id()).setInNode(true));
+        }
+        sentinel.map = map.build();
+        nodes.forEach(node -> node.status = node.status.toBuilder().setMap(map).build());
     }
 
     /// Marks these nodes as down in the map, and makes the fake sentinel accept requests to remove nodes.

@@ -3,6 +3,7 @@ package io.redpoll.node;
 import io.redpoll.node.bus.Bus;
 import io.redpoll.node.cluster.ClusterMeetService;
 import io.redpoll.node.cluster.ControlLink;
+import io.redpoll.node.cluster.FailoverReadiness;
 import io.redpoll.node.cluster.NodeAnnouncement;
 import io.redpoll.node.cluster.ReturningSlotGuard;
 import io.redpoll.node.cluster.SentinelHosting;
@@ -37,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The parts that a node has only in cluster mode: the link to the sentinels, the bus, and the slots' owners and
@@ -48,6 +50,7 @@ final class ClusterParts implements AutoCloseable {
     private final ControlLink control;
     private final ClusterMeetService joining;
     private final ReturningSlotGuard formerSlots;
+    private final FailoverReadiness readiness;
     private final SlotOwnership slotOwnership;
     private final StaleKeyCleaner oldCopies;
     private final SlotReceiver slotReceiver;
@@ -61,6 +64,7 @@ final class ClusterParts implements AutoCloseable {
 
     /// @param announced this node, as it announces itself to other nodes
     /// @param isSafe whether the journal up to a position would survive the loss of this node
+    /// @param isSyncedWith whether this node is connected to the master with this id, and has a copy of its data
     ClusterParts(
             Config config,
             NodeEntry announced,
@@ -69,6 +73,7 @@ final class ClusterParts implements AutoCloseable {
             Path directory,
             DispatchContext dispatch,
             LongPredicate isSafe,
+            Predicate<String> isSyncedWith,
             Clock clock) {
         this.state = dispatch.state();
         this.config = config;
@@ -81,6 +86,7 @@ final class ClusterParts implements AutoCloseable {
         slotReceiver = new SlotReceiver(dispatch, oldCopies, control::takeNow, isSafe);
         formerSlots = new ReturningSlotGuard(state, security, dispatch.keyspace(), slotReceiver::deleteCopies);
         joining = new ClusterMeetService(state, control, sentinels, security, formerSlots);
+        readiness = new FailoverReadiness(state, security, isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(state, control, security, formerSlots, dispatch.keyspace(), clock);
         slotMigrations = new SlotMigrations(dispatch, control, security, clock);
         slotImports = new SlotImports(state, security, clock);
@@ -150,7 +156,7 @@ final class ClusterParts implements AutoCloseable {
                         () -> RebalanceConfig.of(config).isCostShown()),
                 new SlotMigrationCommands(state, slotMigrations),
                 new SlotImportCommands(state, slotImports, slotMigrations),
-                new TopologyCommands(state, control, joining, formerSlots));
+                new TopologyCommands(state, control, joining, formerSlots, readiness));
     }
 
     /// Sends changes of users to the other nodes.

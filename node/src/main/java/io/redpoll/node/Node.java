@@ -246,7 +246,15 @@ public final class Node implements AutoCloseable {
         }));
         cluster = clusterConfig.isEnabled()
                 ? new ClusterParts(
-                        config, announced, security, tls, stateDirectory.path(), dispatch, member::isSafe, clock)
+                        config,
+                        announced,
+                        security,
+                        tls,
+                        stateDirectory.path(),
+                        dispatch,
+                        member::isSafe,
+                        member::isSyncedWith,
+                        clock)
                 : null;
         var control = cluster == null ? null : cluster.control();
         IntSupplier shutdownSeconds = () -> ProcessConfig.of(config).shutdownTimeoutSeconds();

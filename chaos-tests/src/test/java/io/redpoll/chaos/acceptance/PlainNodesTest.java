@@ -17,16 +17,17 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/// Clusters as in every Redis tutorial: nodes with `cluster-enabled yes`, no sentinels, and redis-cli.
+/// Clusters as in every Redis tutorial: nodes with `cluster-enabled yes`, no sentinels, and redis-cli or cluster-cli.
 @ExtendWith(ServersOfATest.class)
 @Needs({CLUSTER, REAL_SERVER})
 class PlainNodesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
-    private static final int FOO = 12182;
 
     private static ClusterServer node(LocalServers servers) {
         return servers.addNode(List.of("--cluster-enabled", "yes", "--appendonly", "yes"));
@@ -41,19 +42,29 @@ class PlainNodesTest {
         return outcome.output();
     }
 
-    private static ClusterServer member(LocalServers servers, Topology.Entry entry) {
-        return servers.members(ClusterServer.Kind.NODE).stream()
-                .filter(node -> node.address().equals(entry.address()))
-                .findFirst()
-                .orElseThrow();
+    private static List<ClusterServer> startNodes(LocalServers servers, int count) throws IOException {
+        var nodes = Stream.generate(() -> node(servers)).limit(count).toList();
+        servers.start();
+        return nodes;
     }
 
-    private static ClusterServer masterOfFoo(LocalServers servers, ClusterServer asked) throws IOException {
-        return Topology.of(asked).masters().stream()
-                .filter(entry -> new Topology(List.of(entry)).servedSlots().get(FOO))
-                .map(entry -> member(servers, entry))
-                .findFirst()
-                .orElseThrow();
+    /// Kills the first node, which runs the first sentinel and is the master of the key `bar`.
+    ///
+    /// @return the node that has replaced it, after setting `bar` to 1 there
+    private static ClusterServer failOverFirst(LocalServers servers, List<ClusterServer> nodes)
+            throws InterruptedException {
+        servers.server(nodes.getFirst()).kill();
+        var successor = new AtomicReference<ClusterServer>();
+        Await.until("a replica replaces the first node", PATIENCE, () -> {
+            for (var node : nodes.subList(1, nodes.size())) {
+                if ("OK".equals(Wire.ask(node, "SET", "bar", "1"))) {
+                    successor.set(node);
+                    return true;
+                }
+            }
+            return false;
+        });
+        return Objects.requireNonNull(successor.get());
     }
 
     private static void awaitOk(ClusterServer node, String... command) {
@@ -61,32 +72,13 @@ class PlainNodesTest {
     }
 
     @Test
-    void sixNodesAndRedisCliMakeACluster(LocalServers servers) throws Exception {
-        var nodes = new ArrayList<ClusterServer>();
-        for (int i = 0; i < 6; i++) {
-            nodes.add(node(servers));
-        }
-        servers.start();
+    void clusterSurvivesItsFirstNodeAsSoonAsRedisCliHasCreatedIt(LocalServers servers) throws Exception {
+        var nodes = startNodes(servers, 6);
         var create = new ArrayList<>(List.of("create", "--cluster-replicas", "1", "--cluster-yes"));
         nodes.forEach(node -> create.add(node.address()));
         redisCli(create.toArray(String[]::new));
-        assertTrue(redisCli("check", nodes.get(5).address()).contains("[OK] All 16384 slots covered."));
-
-        var master = masterOfFoo(servers, nodes.get(0));
-        var replica = member(
-                servers,
-                Topology.of(master)
-                        .replicasOf(Topology.of(master).entries().stream()
-                                .filter(entry -> entry.address().equals(master.address()))
-                                .findFirst()
-                                .orElseThrow())
-                        .getFirst());
-        try (var wire = new Wire(master)) {
-            assertEquals("OK", wire.ask("SET", "foo", "1"));
-            assertEquals(1L, wire.ask("WAIT", "1", "10000"));
-        }
-        servers.server(master).kill();
-        awaitOk(replica, "SET", "other{foo}", "2");
+        var master = nodes.getFirst();
+        var replica = failOverFirst(servers, nodes);
 
         for (var node : nodes) {
             if (!node.equals(master)) {
@@ -94,26 +86,43 @@ class PlainNodesTest {
             }
         }
         servers.start();
-        awaitOk(replica, "SET", "third{foo}", "3");
-        assertEquals("1", Wire.ask(replica, "GET", "foo"));
-        assertEquals("2", Wire.ask(replica, "GET", "other{foo}"));
+        awaitOk(replica, "SET", "other{bar}", "2");
+        assertEquals("1", Wire.ask(replica, "GET", "bar"));
         Await.until(
                 "the former master follows",
                 PATIENCE,
                 () -> Topology.of(master).masters().size() == 3
                         && String.valueOf(Wire.ask(master, "INFO", "replication"))
                                 .contains("master_link_status:up"));
+        assertTrue(redisCli("check", nodes.getLast().address()).contains("[OK] All 16384 slots covered."));
     }
 
     @Test
-    void aNodeWithAllSlotsServesAlone(LocalServers servers) throws Exception {
-        var node = node(servers);
-        servers.start();
+    void clusterSurvivesItsFirstNodeAsSoonAsClusterCliHasCreatedIt(LocalServers servers) throws Exception {
+        var nodes = startNodes(servers, 3);
+        var create = new ArrayList<>(List.of("create", "--replicas", "2", "--yes"));
+        nodes.forEach(node -> create.add(node.address()));
+        var outcome = Programs.cli(PATIENCE, create.toArray(String[]::new));
+        assertEquals(0, outcome.code(), outcome.output());
+        failOverFirst(servers, nodes);
+    }
+
+    @Test
+    void nodeServesAloneAndIsReplacedAsSoonAsTwoMoreHaveJoinedByHand(LocalServers servers) throws Exception {
+        var nodes = startNodes(servers, 3);
+        var node = nodes.getFirst();
         assertEquals("OK", Wire.ask(node, "CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
         awaitOk(node, "SET", "foo", "1");
         assertTrue(String.valueOf(Wire.ask(node, "CLUSTER", "INFO")).contains("cluster_state:ok"));
         servers.server(node).kill();
-        servers.start();
+        servers.server(node).startAndAwait(LocalServers.START);
         Await.until("it serves again", PATIENCE, () -> "1".equals(Wire.ask(node, "GET", "foo")));
+
+        assertEquals(1L, Wire.ask(node, "DEL", "foo"));
+        for (var other : nodes.subList(1, 3)) {
+            awaitOk(other, "CLUSTER", "MEET", node.host(), "" + node.port());
+        }
+        awaitOk(nodes.getLast(), "CLUSTER", "REPLICATE", String.valueOf(Wire.ask(node, "CLUSTER", "MYID")));
+        assertEquals(nodes.getLast(), failOverFirst(servers, nodes));
     }
 }

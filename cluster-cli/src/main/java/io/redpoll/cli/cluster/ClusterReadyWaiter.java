@@ -20,7 +20,8 @@ public final class ClusterReadyWaiter {
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
-            description = "How long to wait until all masters and replicas are ready (default: ${DEFAULT-VALUE}).")
+            description =
+                    "How long to wait until all masters, replicas and sentinels are ready (default: ${DEFAULT-VALUE}).")
     private int timeoutSeconds = 60;
 
     /// Starts the timeout.
@@ -43,7 +44,8 @@ public final class ClusterReadyWaiter {
         }
     }
 
-    /// Waits until there is a cluster, all masters lead and all replicas follow.
+    /// Waits until there is a cluster, all masters lead, all replicas follow, and the sentinels inside the nodes
+    /// survive the loss of one node.
     ///
     /// @param map supplies the cluster map; it fails or returns an empty map as long as there is no cluster
     /// @param progress receives a description of the progress
@@ -54,13 +56,20 @@ public final class ClusterReadyWaiter {
             try {
                 var view = ClusterView.of(map.get(), channels);
                 var absent = Absent.of(view);
-                progress.accept(absent.progress(view));
-                if (absent.isNothing() && view.map().getShardsCount() > 0) {
-                    return view;
+                if (view.map().getShardsCount() == 0 || !absent.isNothing()) {
+                    progress.accept(absent.progress(view));
+                    missing = view.map().getShardsCount() == 0
+                            ? "there is still no cluster"
+                            : "these are still missing: " + absent.text(view);
+                } else {
+                    var problems = EmbeddedGroupCheck.problems(view, channels, Sentinels.READ_SECONDS);
+                    if (problems.isEmpty()) {
+                        progress.accept(absent.progress(view));
+                        return view;
+                    }
+                    progress.accept("waiting until a failover is possible: " + problems.getFirst());
+                    missing = "the cluster serves, but a failover may be impossible: " + String.join(", ", problems);
                 }
-                missing = view.map().getShardsCount() == 0
-                        ? "there is still no cluster"
-                        : "these are still missing: " + absent.text(view);
             } catch (OperatorException e) {
                 missing = "the cluster still cannot be asked: " + e.getMessage();
             }

@@ -3,6 +3,7 @@ package io.redpoll.cli.status;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.redpoll.cli.activity.Counters;
 import io.redpoll.cli.cluster.ClusterView;
+import io.redpoll.cli.cluster.EmbeddedGroupCheck;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
 import io.redpoll.cli.connection.NodeAddress;
@@ -147,7 +148,7 @@ public final class Checkup {
     public static List<Finding> of(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
         var checkup = new Checkup(Evidence.collect(sentinels, credentials, channels));
         checkup.leaders();
-        checkup.sentinels();
+        checkup.sentinels(EmbeddedGroupCheck.problems(checkup.view, channels, sentinels.readSeconds()));
         checkup.nodes();
         checkup.clients();
         checkup.limits();
@@ -158,8 +159,12 @@ public final class Checkup {
         return List.copyOf(checkup.findings);
     }
 
-    private void sentinels() {
+    private void sentinels(List<String> embeddedGroupProblems) {
         int before = findings.size();
+        embeddedGroupProblems.forEach(text -> problem(
+                text + ": a failover may be impossible",
+                "This takes some seconds in a new cluster. If it lasts, read the logs of the nodes, and check that they"
+                        + " reach each other's sentinel ports."));
         int silent = evidence.silentSentinels().size();
         int all = evidence.maps().size() + silent;
         if (2 * silent >= all) {

@@ -2,6 +2,8 @@ package io.redpoll.node.cluster;
 
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.tls.PeerSecurity;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,6 +16,9 @@ import java.util.function.Supplier;
 /// The only implementation is in the module `sentinel`. This module does not depend on that one, and finds the
 /// implementation with [java.util.ServiceLoader].
 public interface EmbeddedSentinel extends AutoCloseable {
+    /// The size of the smallest group that keeps its majority if one member fails.
+    int FAULT_TOLERANT_COUNT = 3;
+
     /// Creates embedded sentinels. The class needs a constructor without parameters.
     interface Provider {
         /// Starts a sentinel and returns when it answers nodes. It takes part in the group as soon as the others agree.
@@ -50,10 +55,19 @@ public interface EmbeddedSentinel extends AutoCloseable {
 
     /// How many sentinels a cluster with this number of nodes runs.
     static int wanted(int nodes) {
-        if (nodes < 3) {
+        if (nodes < FAULT_TOLERANT_COUNT) {
             return 1;
         }
-        return nodes < 7 ? 3 : 5;
+        return nodes < 7 ? FAULT_TOLERANT_COUNT : 5;
+    }
+
+    /// Whether more sentinels must join before the group survives the loss of any one node. False if the cluster has
+    /// sentinel processes, or too few nodes for such a group. The map lists a sentinel only once it votes.
+    static boolean isGroupForming(ClusterMap map) {
+        return map.getNodesCount() >= FAULT_TOLERANT_COUNT
+                && map.getSentinelsCount() > 0
+                && map.getSentinelsCount() < FAULT_TOLERANT_COUNT
+                && map.getSentinelsList().stream().allMatch(SentinelEntry::getInNode);
     }
 
     @Override

@@ -39,13 +39,19 @@ public final class TopologyCommands implements Family {
     private final ControlLink control;
     private final ClusterMeetService joining;
     private final ReturningSlotGuard formerSlots;
+    private final FailoverReadiness readiness;
 
     public TopologyCommands(
-            ServingState state, ControlLink control, ClusterMeetService joining, ReturningSlotGuard formerSlots) {
+            ServingState state,
+            ControlLink control,
+            ClusterMeetService joining,
+            ReturningSlotGuard formerSlots,
+            FailoverReadiness readiness) {
         this.state = state;
         this.control = control;
         this.joining = joining;
         this.formerSlots = formerSlots;
+        this.readiness = readiness;
     }
 
     @Override
@@ -59,13 +65,17 @@ public final class TopologyCommands implements Family {
             .since("3.0.0", "O(1)")
             .by(this::meet);
 
-    /// Replies with OK once the node is in the map.
+    /// Replies with OK once the node is in the map, and the sentinels survive the loss of a node: see
+    /// [FailoverReadiness].
     void meet(Call call) {
         requireCluster();
         var host = call.at(2).toString();
         int port = portAt(call, 3);
         int rpcPort = call.count() > 4 ? portAt(call, 4) : port + PortOffsets.NODE_RPC;
-        PendingOutcome.await(call, wait(() -> joining.meet(new HostAndPort(host, rpcPort))));
+        PendingOutcome.await(call, wait(() -> {
+            var failure = joining.meet(new HostAndPort(host, rpcPort));
+            return failure == null ? readiness.awaitSentinels() : failure;
+        }));
     }
 
     private static int portAt(Call call, int index) {
@@ -206,6 +216,8 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK. As in Redis, a master that has keys is refused. Old copies of keys in slots that have moved to
     /// other shards do not count: they are deleted first, because the node could not change its shard otherwise.
+    ///
+    /// The reply waits for the first synchronization with the master: see [FailoverReadiness].
     void replicate(Call call) {
         requireCluster();
         var id = call.at(2).toString();
@@ -226,11 +238,15 @@ public final class TopologyCommands implements Family {
             if (failure != null) {
                 return failure;
             }
-            return propose(Proposal.newBuilder()
+            var refusal = propose(Proposal.newBuilder()
                     .setReplicate(Replicate.newBuilder()
                             .setNodeId(state.slots().self())
                             .setMasterId(id))
                     .build());
+            if (refusal == null) {
+                readiness.awaitSync(id);
+            }
+            return refusal;
         }));
     }
 

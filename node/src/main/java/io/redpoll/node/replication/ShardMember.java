@@ -481,6 +481,15 @@ public final class ShardMember implements AutoCloseable {
         return role.isLeading() || (following != null && following.link() == Follower.Link.CONNECTED);
     }
 
+    /// Whether this node is connected to the master with this id, and has a copy of its data.
+    public boolean isSyncedWith(String masterId) {
+        var following = master.current();
+        return following != null
+                && following.leader().id().equals(masterId)
+                && following.link() == Follower.Link.CONNECTED
+                && following.isCaughtUp();
+    }
+
     /// The id of the shard, 40 hexadecimal digits; empty before the first role.
     public String shardId() {
         return identity.shardId();

@@ -1,0 +1,46 @@
+package io.redpoll.cli.cluster;
+
+import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.RpcChannels;
+import io.redpoll.cli.terminal.Parallel;
+import io.redpoll.node.cluster.EmbeddedSentinel;
+import io.redpoll.proto.rpc.SentinelEntry;
+import java.util.List;
+import java.util.concurrent.ConcurrentSkipListSet;
+
+/// Checks that the sentinels inside the nodes survive the loss of any one node, and that every node knows them.
+public final class EmbeddedGroupCheck {
+    private EmbeddedGroupCheck() {}
+
+    /// What is still missing; empty if nothing is, or if the cluster has sentinel processes or fewer than three nodes.
+    ///
+    /// @param seconds how long to wait for a node's answer
+    public static List<String> problems(ClusterView view, RpcChannels channels, long seconds) {
+        var map = view.map();
+        if (EmbeddedSentinel.isGroupForming(map)) {
+            return List.of("only %d of %d sentinels in the nodes %s joined"
+                    .formatted(
+                            map.getSentinelsCount(),
+                            EmbeddedSentinel.FAULT_TOLERANT_COUNT,
+                            map.getSentinelsCount() == 1 ? "has" : "have"));
+        }
+        if (map.getNodesCount() < EmbeddedSentinel.FAULT_TOLERANT_COUNT
+                || map.getSentinelsList().stream().noneMatch(SentinelEntry::getInNode)) {
+            return List.of();
+        }
+        var answering = map.getNodesList().stream()
+                .filter(node -> view.status(node.getId()) != null)
+                .toList();
+        var problems = new ConcurrentSkipListSet<String>();
+        Parallel.ask(answering, node -> {
+            int known = Sentinels.mapOfNode(new NodeAddress(node.getHost(), node.getRpcPort()), channels, seconds)
+                    .getSentinelsCount();
+            if (known < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_COUNT)) {
+                problems.add("node %s knows only %d of %d sentinels"
+                        .formatted(NodeAddress.of(node), known, map.getSentinelsCount()));
+            }
+            return true;
+        });
+        return List.copyOf(problems);
+    }
+}

@@ -1,0 +1,106 @@
+package io.redpoll.node.cluster;
+
+import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.ShardGrpc;
+import io.redpoll.proto.rpc.StatusRequest;
+import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.proto.tls.PeerSecurity;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Delays the replies to CLUSTER MEET and CLUSTER REPLICATE until a failover is possible, so that `redis-cli --cluster
+/// create` ends only when the cluster survives the loss of a node.
+///
+/// redis-cli sends MEET to one node after the other, then REPLICATE to each replica, and waits for each reply. Neither
+/// wait depends on a later command: three nodes start their sentinels as soon as the map has them, and the sentinels
+/// elect a master for each shard by themselves.
+///
+/// The methods block, and are safe for any thread.
+public final class FailoverReadiness {
+    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
+
+    /// How long to wait for a master that has keys or does not answer. Copying its data may take much longer than a
+    /// client waits for a reply.
+    private static final Duration COPY_WAIT_MAX = Duration.ofSeconds(2);
+
+    private static final long STATUS_SECONDS_MAX = 5;
+    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final ServingState state;
+    private final PeerSecurity security;
+    private final Predicate<String> isSyncedWith;
+    private final MonotonicClock clock;
+
+    /// @param isSyncedWith whether this node is connected to the master with this id, and has a copy of its data
+    public FailoverReadiness(
+            ServingState state, PeerSecurity security, Predicate<String> isSyncedWith, MonotonicClock clock) {
+        this.state = state;
+        this.security = security;
+        this.isSyncedWith = isSyncedWith;
+        this.clock = clock;
+    }
+
+    /// Waits until the sentinels inside the nodes survive the loss of one node, if enough nodes are up for that.
+    ///
+    /// @return null on success, otherwise the error for the client
+    @Nullable
+    String awaitSentinels() {
+        if (await(WAIT_MAX, () -> !expectsSentinels(state.slots().map()))) {
+            return null;
+        }
+        return "The node has joined, but a failover may be impossible: after " + WAIT_MAX.toSeconds()
+                + " s, fewer than three nodes run a sentinel. The logs of the nodes say why";
+    }
+
+    private static boolean expectsSentinels(ClusterMap map) {
+        long up = map.getNodesList().stream().filter(node -> !node.getFailing()).count();
+        return EmbeddedSentinel.isGroupForming(map) && up >= EmbeddedSentinel.FAULT_TOLERANT_COUNT;
+    }
+
+    /// Waits until this node could replace its new master. A timeout is no error, because replication goes on.
+    void awaitSync(String masterId) {
+        var master = state.slots().node(masterId);
+        if (master != null && !master.getFailing()) {
+            await(
+                    isEmpty(master) ? WAIT_MAX : COPY_WAIT_MAX,
+                    () -> isSyncedWith.test(masterId) || !isReplicaOf(masterId));
+        }
+    }
+
+    private boolean isReplicaOf(String masterId) {
+        var slots = state.slots();
+        var shard = slots.shardOfNode(slots.self());
+        return shard != null && shard.getMaster().equals(masterId);
+    }
+
+    private boolean isEmpty(NodeEntry node) {
+        var channel = security.channel(node.getHost(), node.getRpcPort()).build();
+        try {
+            var status = ShardGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(STATUS_SECONDS_MAX, TimeUnit.SECONDS)
+                    .status(StatusRequest.getDefaultInstance());
+            return status.getKeys() == 0;
+        } catch (StatusRuntimeException unanswered) {
+            return false;
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /// Returns false after the timeout.
+    private boolean await(Duration timeout, BooleanSupplier condition) {
+        long beganNs = clock.nowNs();
+        while (!condition.getAsBoolean()) {
+            if (clock.nowNs() - beganNs > timeout.toNanos()) {
+                return false;
+            }
+            clock.parkNs(this, POLL_NS);
+        }
+        return true;
+    }
+}
