@@ -2,6 +2,7 @@ package io.redpoll.lua;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A thread of Lua: a stack of values and the calls in progress on it. It runs on the Java thread that resumes it.
@@ -28,7 +29,8 @@ public final class Coroutine {
     private static final int SLOT_BYTES = 8;
     private static final int FRAME_BYTES = 56;
 
-    final LuaRun run;
+    /// The run that executes this coroutine; null while it is suspended, because another run may resume it.
+    private @Nullable LuaRun run;
 
     @Nullable
     Object[] stack = new Object[24];
@@ -61,6 +63,14 @@ public final class Coroutine {
         run.charge(400);
     }
 
+    LuaRun run() {
+        return Objects.requireNonNull(run);
+    }
+
+    void belongTo(@Nullable LuaRun owner) {
+        run = owner;
+    }
+
     CallFrame frame() {
         return frames[depth];
     }
@@ -69,7 +79,7 @@ public final class Coroutine {
     void reserve(int count) {
         if (top + count > stack.length) {
             int size = Math.max(top + count + 16, stack.length * 2);
-            run.charge((long) (size - stack.length) * SLOT_BYTES);
+            run().charge((long) (size - stack.length) * SLOT_BYTES);
             stack = Arrays.copyOf(stack, size);
         }
     }
@@ -101,10 +111,10 @@ public final class Coroutine {
                 throw LuaError.inHandler();
             }
             framesMax = FRAMES_MAX_IN_OVERFLOW;
-            throw run.error("stack overflow");
+            throw run().error("stack overflow");
         }
         if (next >= frames.length) {
-            run.charge((long) frames.length * FRAME_BYTES);
+            run().charge((long) frames.length * FRAME_BYTES);
             frames = Arrays.copyOf(frames, frames.length * 2);
         }
     }
@@ -128,7 +138,7 @@ public final class Coroutine {
             }
         }
         var upvalue = new Upvalue(this, index);
-        run.charge(32);
+        run().charge(32);
         openUpvalues.add(at, upvalue);
         return upvalue;
     }

@@ -21,6 +21,7 @@ final class CoroutineLibrary {
         }
         var coroutine = new Coroutine(call.run());
         coroutine.push(closure);
+        coroutine.belongTo(null);
         return coroutine;
     }
 
@@ -54,10 +55,16 @@ final class CoroutineLibrary {
         if (coroutine.top + count > LuaRun.HOST_STACK_MAX) {
             throw call.error("too many arguments to resume");
         }
-        coroutine.reserve(count);
-        System.arraycopy(from.stack, argumentsAt, coroutine.stack, coroutine.top, count);
-        coroutine.top += count;
-        boolean isDone = run(call.run(), from, coroutine, count);
+        boolean isDone;
+        coroutine.belongTo(call.run());
+        try {
+            coroutine.reserve(count);
+            System.arraycopy(from.stack, argumentsAt, coroutine.stack, coroutine.top, count);
+            coroutine.top += count;
+            isDone = run(call.run(), from, coroutine, count);
+        } finally {
+            coroutine.belongTo(null);
+        }
         from.push(null);
         call.resultsFrom(from.top);
         int first = isDone ? coroutine.resultsAt : coroutine.top - 1;
@@ -92,9 +99,14 @@ final class CoroutineLibrary {
             coroutine.push(value);
             isDone = false;
             protection.restore();
+        } catch (RuntimeException stoppedOrOfTheHost) {
+            coroutine.status = Coroutine.Status.DEAD;
+            coroutine.unwind(0, 1);
+            throw stoppedOrOfTheHost;
+        } finally {
+            coroutine.isYielding = false;
+            coroutine.resumer = null;
         }
-        coroutine.isYielding = false;
-        coroutine.resumer = null;
         run.current = from;
         from.status = Coroutine.Status.RUNNING;
         return isDone;

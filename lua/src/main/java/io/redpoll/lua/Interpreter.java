@@ -196,11 +196,11 @@ final class Interpreter {
         int first = base - count;
         LuaTable rest = null;
         if (prototype.needsArg) {
-            rest = new LuaTable(coroutine.run, count - parameters, 1);
+            rest = new LuaTable(coroutine.run(), count - parameters, 1);
             for (int i = parameters; i < count; i++) {
-                rest.put(coroutine.run, i - parameters + 1, stack[first + i]);
+                rest.put(coroutine.run(), i - parameters + 1, stack[first + i]);
             }
-            rest.put(coroutine.run, "n", (double) (count - parameters));
+            rest.put(coroutine.run(), "n", (double) (count - parameters));
         }
         for (int i = 0; i < parameters; i++) {
             stack[coroutine.top++] = stack[first + i];

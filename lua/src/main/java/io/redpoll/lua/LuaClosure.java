@@ -1,6 +1,6 @@
 package io.redpoll.lua;
 
-/// A Lua function with the variables that it has captured. Belongs to one run; its code is shared.
+/// A Lua function with the variables that it has captured. Used by one run at a time; its code is shared.
 public final class LuaClosure extends LuaFunction {
     final Prototype prototype;
     final Upvalue[] upvalues;

@@ -27,6 +27,7 @@ public final class LuaRun {
     Coroutine current;
     private @Nullable LuaTable stringMetatable;
     private @Nullable Object attachment;
+    private @Nullable Runnable pendingChange;
 
     /// Whether a checkpoint has anything to do. Written by any thread, read at every backward jump and call.
     private volatile boolean needsAttention;
@@ -70,6 +71,17 @@ public final class LuaRun {
         attachment = value;
     }
 
+    /// The change that [#setPendingChange] has set during the present call; null if there is none.
+    public @Nullable Runnable pendingChange() {
+        return pendingChange;
+    }
+
+    /// Sets a change of state that all runs share. It is applied when [#call] returns or throws a [LuaError], so that
+    /// other runs never see the intermediate states. It is dropped if the run is aborted.
+    public void setPendingChange(Runnable change) {
+        pendingChange = change;
+    }
+
     /// The metatable of all strings of this run.
     public void setStringMetatable(@Nullable LuaTable table) {
         stringMetatable = table;
@@ -95,7 +107,21 @@ public final class LuaRun {
     /// @throws LuaError the script's error, with the position at which it was raised
     /// @throws LuaStopped when the run was stopped
     public @Nullable Object[] call(LuaFunction function, @Nullable Object... arguments) {
-        return Interpreter.callFromOutside(this, function, arguments);
+        try {
+            var results = Interpreter.callFromOutside(this, function, arguments);
+            applyPendingChange();
+            return results;
+        } catch (LuaError error) {
+            applyPendingChange();
+            throw error;
+        }
+    }
+
+    private void applyPendingChange() {
+        if (pendingChange != null) {
+            pendingChange.run();
+            pendingChange = null;
+        }
     }
 
     /// Stops the run permanently at its next checkpoint. Can be called from any thread.

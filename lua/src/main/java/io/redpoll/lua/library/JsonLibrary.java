@@ -7,30 +7,58 @@ import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 
 /// `cjson`: converts values to JSON and back.
+///
+/// As in Redis, a change of the settings holds for all later scripts. Scripts run on several threads, so a script
+/// changes a copy, which replaces the shared settings when the script ends.
 public final class JsonLibrary {
-    private final JsonSettings settings = new JsonSettings();
+    private final boolean isShared;
+    private volatile JsonSettings settings = new JsonSettings();
 
-    private JsonLibrary() {}
+    private JsonLibrary(boolean isShared) {
+        this.isShared = isShared;
+    }
 
-    /// Creates a table of the library, with its own settings.
+    /// The settings that a running script has changed.
+    private record Change(JsonLibrary library, JsonSettings changed) implements Runnable {
+        @Override
+        public void run() {
+            library.settings = changed;
+        }
+    }
+
+    /// Creates the library's table, which runs on any thread may share.
     public static LuaTable open(LuaRun run) {
-        var library = new JsonLibrary();
-        var settings = library.settings;
+        return new JsonLibrary(true).table(run);
+    }
+
+    private LuaTable table(LuaRun run) {
         return new LibraryTable(run, 0)
-                .add("encode", library::encode)
-                .add("decode", library::decode)
-                .add("encode_sparse_array", settings::sparseArray)
-                .add("encode_max_depth", (HostCall call) -> settings.encodeDepth(call))
-                .add("decode_max_depth", (HostCall call) -> settings.decodeDepth(call))
-                .add("encode_number_precision", (HostCall call) -> settings.precision(call))
-                .add("encode_keep_buffer", settings::keepBuffer)
-                .add("encode_invalid_numbers", (HostCall call) -> settings.encodesInvalid(call))
-                .add("decode_invalid_numbers", (HostCall call) -> settings.decodesInvalid(call))
-                .add("new", call -> call.push(open(call.run())))
+                .add("encode", this::encode)
+                .add("decode", this::decode)
+                .add("encode_sparse_array", call -> changing(call).sparseArray(call))
+                .add("encode_max_depth", call -> changing(call).encodeDepth(call))
+                .add("decode_max_depth", call -> changing(call).decodeDepth(call))
+                .add("encode_number_precision", call -> changing(call).precision(call))
+                .add("encode_keep_buffer", call -> changing(call).keepBuffer(call))
+                .add("encode_invalid_numbers", call -> changing(call).encodesInvalid(call))
+                .add("decode_invalid_numbers", call -> changing(call).decodesInvalid(call))
+                .add("new", call -> call.push(new JsonLibrary(false).table(call.run())))
                 .add("null", LuaNull.VALUE)
                 .add("_NAME", LuaString.of("cjson"))
                 .add("_VERSION", LuaString.of("2.1.0"))
                 .table();
+    }
+
+    private JsonSettings current(HostCall call) {
+        return isShared && call.run().pendingChange() instanceof Change own ? own.changed : settings;
+    }
+
+    /// The settings for a function that changes them if it has arguments.
+    private JsonSettings changing(HostCall call) {
+        if (isShared && call.count() > 0 && call.run().pendingChange() == null) {
+            call.run().setPendingChange(new Change(this, settings.copy()));
+        }
+        return current(call);
     }
 
     private static void checkSingle(HostCall call) {
@@ -41,11 +69,11 @@ public final class JsonLibrary {
 
     private void encode(HostCall call) {
         checkSingle(call);
-        call.push(new JsonWriter(call, settings).write(call.at(1)));
+        call.push(new JsonWriter(call, current(call)).write(call.at(1)));
     }
 
     private void decode(HostCall call) {
         checkSingle(call);
-        new JsonReader(call, settings, call.string(1).bytes()).read();
+        new JsonReader(call, current(call), call.string(1).bytes()).read();
     }
 }

@@ -2,8 +2,7 @@ package io.redpoll.lua.library;
 
 import io.redpoll.lua.HostCall;
 
-/// The settings of `cjson`, which scripts can change. All scripts that use the same `cjson` table share them,
-/// as in Redis. So a change also affects scripts that run on other threads at the same time.
+/// The settings of `cjson`, which scripts can change. Not thread-safe: [JsonLibrary] changes a copy of shared settings.
 final class JsonSettings {
     private static final String[] OFF_ON = {"off", "on"};
     private static final String[] OFF_ON_NULL = {"off", "on", "null"};
@@ -18,6 +17,20 @@ final class JsonSettings {
     private int decodesInvalid = 1;
     private int keepsBuffer = 1;
     private int precision = 14;
+
+    JsonSettings copy() {
+        var copy = new JsonSettings();
+        copy.convertsSparse = convertsSparse;
+        copy.sparseRatio = sparseRatio;
+        copy.sparseSafe = sparseSafe;
+        copy.encodeDepth = encodeDepth;
+        copy.decodeDepth = decodeDepth;
+        copy.encodesInvalid = encodesInvalid;
+        copy.decodesInvalid = decodesInvalid;
+        copy.keepsBuffer = keepsBuffer;
+        copy.precision = precision;
+        return copy;
+    }
 
     boolean convertsSparse() {
         return convertsSparse != 0;

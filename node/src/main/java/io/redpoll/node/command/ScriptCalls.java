@@ -9,7 +9,8 @@ public interface ScriptCalls {
     ///
     /// @param mustRead whether a read-only command runs the script (EVAL_RO, FCALL_RO)
     /// @param everywhere whether the script holds the locks of all slots, not only those of its declared keys
-    record Bounds(ScriptFlags flags, boolean mustRead, boolean everywhere) {
+    /// @param variables the variables that outlive the script
+    record Bounds(ScriptFlags flags, boolean mustRead, boolean everywhere, Variables variables) {
         /// Whether its writes are refused.
         public boolean isReadOnly() {
             return mustRead || flags.noWrites();
@@ -21,10 +22,16 @@ public interface ScriptCalls {
         }
     }
 
+    /// The variables that a library of functions keeps between calls.
+    interface Variables {
+        /// Whether the running script has certainly not changed them. May be slow.
+        boolean areUnchanged();
+    }
+
     /// Runs a command; its reply is in [#reply()] until the next one.
     ///
     /// @throws CommandException the command's error, or the reason why a script may not run it
-    /// @throws UndeclaredKeyException if its keys are not locked, and nothing was written yet
+    /// @throws UndeclaredKeyException if its keys are not locked, and the script [may restart][#mayRestart()]
     void run(Slice[] arguments, int count);
 
     /// Whether the user that runs the script may run a command.
@@ -42,6 +49,9 @@ public interface ScriptCalls {
 
     /// Whether a command that may change data was run.
     boolean hasWritten();
+
+    /// Whether the script can be aborted and run again without doing anything twice.
+    boolean mayRestart();
 
     /// Whether all commands so far used declared keys only.
     boolean staysWithinKeys();

@@ -6,6 +6,7 @@ import io.redpoll.proto.resp.RespWriter;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// A client's connection as commands see it: its user and its state.
@@ -31,7 +32,7 @@ public final class Session {
 
     private final long id;
     private final Caller caller;
-    private boolean scriptMayMove;
+    private BooleanSupplier scriptMayMove = () -> false;
     private final Connection connection;
     private final RespWriter reply;
     private final long createdNs;
@@ -435,13 +436,13 @@ public final class Session {
     /// Whether a command may move to another thread. It can do so only once. A script's command moves with the script.
     public boolean mayMove() {
         if (isOfScript()) {
-            return scriptMayMove;
+            return scriptMayMove.getAsBoolean();
         }
         return !isOffloaded() && !isWaiting() && connection().sharesThread();
     }
 
-    /// Sets whether the script in progress can start again on another thread.
-    public void scriptMayMove(boolean mayMove) {
+    /// Sets how to find out whether the script in progress can start again on another thread.
+    public void scriptMayMove(BooleanSupplier mayMove) {
         scriptMayMove = mayMove;
     }
 

@@ -83,6 +83,11 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     }
 
     @Override
+    public boolean mayRestart() {
+        return false;
+    }
+
+    @Override
     public boolean staysWithinKeys() {
         return false;
     }

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// record. Each event loop has one instance.
 ///
 /// A script that has used only its declared keys in earlier runs locks only their slots. If it then uses another key
-/// before it has written anything, it restarts with all slots locked, which has no visible effect. If it has already
-/// written, it waits for the extra lock with a timeout, because two such scripts could deadlock.
+/// before it has changed anything, it restarts with all slots locked, which has no visible effect. Otherwise it
+/// waits for the extra lock with a timeout, because two such scripts could deadlock.
 final class ScriptDispatcher implements ScriptCalls {
     private static final long EXTRA_LOCK_NS_MAX = 100_000_000;
 
@@ -42,7 +42,7 @@ final class ScriptDispatcher implements ScriptCalls {
 
     private @Nullable Call call;
     private @Nullable Call outer;
-    private Bounds bounds = new Bounds(ScriptFlags.UNDECLARED, false, false);
+    private Bounds bounds = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
     private int[] declared = new int[8];
     private int declaredCount;
     private int restrictions;
@@ -50,6 +50,7 @@ final class ScriptDispatcher implements ScriptCalls {
     private long startedNs;
     /// Whether the script has written. Other threads read it to decide whether the script may be stopped.
     private volatile boolean written;
+    private boolean outerMayMove;
     private boolean within;
     private boolean isPropagated;
     private int clusterSlot;
@@ -62,6 +63,7 @@ final class ScriptDispatcher implements ScriptCalls {
         this.state = shared.state();
         this.access = access;
         this.held = held;
+        session.scriptMayMove(() -> outerMayMove && mayRestart());
     }
 
     /// Begins a script. Its time is measured from now on. Either the locks of its declared keys or all locks are held.
@@ -85,7 +87,7 @@ final class ScriptDispatcher implements ScriptCalls {
             declared[declaredCount++] = newOuter.at(positions.at(i)).slot();
         }
         clusterSlot = declaredCount > 0 ? declared[0] : -1;
-        session.scriptMayMove(newOuter.mayMove());
+        outerMayMove = newOuter.mayMove();
         session.actFor(newOuter.session());
         session.workFor(newOuter.session());
         session.reply().protocol(2);
@@ -104,6 +106,11 @@ final class ScriptDispatcher implements ScriptCalls {
     @Override
     public boolean hasWritten() {
         return written;
+    }
+
+    @Override
+    public boolean mayRestart() {
+        return !written && bounds.variables().areUnchanged();
     }
 
     @Override
@@ -176,7 +183,6 @@ final class ScriptDispatcher implements ScriptCalls {
         }
         if (command.isWrite) {
             written = true;
-            session.scriptMayMove(false);
         }
     }
 
@@ -237,7 +243,7 @@ final class ScriptDispatcher implements ScriptCalls {
         if (held.holdsAll()) {
             return;
         }
-        if (!written) {
+        if (mayRestart()) {
             throw UndeclaredKeyException.INSTANCE;
         }
         if (!held.tryOthers(EXTRA_LOCK_NS_MAX)) {
@@ -250,7 +256,7 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     private void takeAnother(int slot, Command command) {
-        if (!written) {
+        if (mayRestart()) {
             throw UndeclaredKeyException.INSTANCE;
         }
         if (!held.tryAnother(slot, EXTRA_LOCK_NS_MAX, () -> isStillHere(slot, command))) {

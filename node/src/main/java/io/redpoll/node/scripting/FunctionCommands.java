@@ -141,19 +141,31 @@ public final class FunctionCommands implements Family {
             }
 
             @Override
+            @SuppressWarnings("LockNotBeforeTry") // end() unlocks
             public @Nullable Object[] run(LuaRun run) {
+                library.turn().lock();
                 var keyTable = LuaTable.of(run, ScriptArguments.strings(call, 3, 3 + keys));
                 var arguments = LuaTable.of(run, ScriptArguments.strings(call, 3 + keys, call.count()));
-                library.turn().lock();
+                return run.call(function.body(), keyTable, arguments);
+            }
+
+            /// The lock is held until now, because the result may be a table that the library keeps.
+            @Override
+            public void end(LuaRun run) {
+                boolean isCounted;
                 try {
-                    return run.call(function.body(), keyTable, arguments);
+                    isCounted = library.memory().ran(run);
                 } finally {
-                    boolean isCounted = library.memory().ran(run);
                     library.turn().unlock();
-                    if (isCounted) {
-                        functions.updateMemoryState();
-                    }
                 }
+                if (isCounted) {
+                    functions.updateMemoryState();
+                }
+            }
+
+            @Override
+            public boolean areUnchanged() {
+                return library.variables().areUnchanged();
             }
         });
     }

@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import io.redpoll.lua.CapturedVariables;
 import io.redpoll.lua.LuaFunction;
 import io.redpoll.lua.LuaString;
 import io.redpoll.node.command.ScriptFlags;
@@ -13,8 +14,14 @@ import org.jspecify.annotations.Nullable;
 /// @param functions the functions by lower-case name, in the order of their registration
 /// @param turn the lock that is held while a function runs; taken after slot locks, never before
 /// @param memory the heap memory that the library uses
+/// @param variables the variables that its functions share; guarded by `turn`
 record FunctionLibrary(
-        String name, LuaString code, Map<String, Function> functions, ReentrantLock turn, LibraryMemory memory) {
+        String name,
+        LuaString code,
+        Map<String, Function> functions,
+        ReentrantLock turn,
+        LibraryMemory memory,
+        CapturedVariables variables) {
     /// @param description null if it has none
     record Function(
             String name,

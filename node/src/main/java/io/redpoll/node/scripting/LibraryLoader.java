@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import io.redpoll.lua.CapturedVariables;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaCode;
@@ -115,7 +116,8 @@ final class LibraryLoader {
         }
         var bodies =
                 functions.values().stream().map(FunctionLibrary.Function::body).toList();
-        return new FunctionLibrary(name, text, functions, new ReentrantLock(), new LibraryMemory(bodies));
+        return new FunctionLibrary(
+                name, text, functions, new ReentrantLock(), new LibraryMemory(bodies), new CapturedVariables(bodies));
     }
 
     private void register(HostCall call) {

@@ -8,15 +8,16 @@ import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// The table `redis`, also known as `server`, which is a global variable of scripts (Redis's Lua API reference). Used
-/// by one thread.
+/// The table `redis`, also known as `server`, which is a global variable of scripts (Redis's Lua API reference). Safe
+/// for any thread.
+///
+/// A library of functions may keep any of these functions and call it later, on another thread and for another client.
+/// So they have no state: they find the caller and its buffers through [RunningScript].
 final class RedisLibrary {
     private static final Logger LOG = Logger.getLogger(RedisLibrary.class.getName());
     private static final LuaString ERR = LuaString.of("err");
@@ -28,28 +29,12 @@ final class RedisLibrary {
     private static final int REPL_REPLICA = 2;
     private static final int REPL_ALL = REPL_AOF | REPL_REPLICA;
 
-    private final RespWriter text;
-    private final LuaReplyReader reader = new LuaReplyReader();
-    private Slice[] arguments = new Slice[16];
-    private int[] offsets = new int[16];
+    private RedisLibrary() {}
 
-    /// @param text buffer for the arguments of commands; the caller releases it
-    RedisLibrary(RespWriter text) {
-        this.text = text;
-        text.checkGrowth(bytes -> {
-            if (bytes > Slice.VALUE_BYTES_MAX) {
-                throw CommandException.TEXT_TOO_LONG;
-            }
-        });
-        for (int i = 0; i < arguments.length; i++) {
-            arguments[i] = new Slice();
-        }
-    }
-
-    LuaTable table(LuaRun run, String version) {
+    static LuaTable table(LuaRun run, String version) {
         var table = new LuaTable(run, 0, 32);
-        add(run, table, "call", this::call);
-        add(run, table, "pcall", this::pcall);
+        add(run, table, "call", RedisLibrary::call);
+        add(run, table, "pcall", RedisLibrary::pcall);
         add(run, table, "log", RedisLibrary::log);
         add(run, table, "sha1hex", RedisLibrary::sha1hex);
         add(run, table, "error_reply", RedisLibrary::errorReply);
@@ -59,7 +44,7 @@ final class RedisLibrary {
         add(run, table, "replicate_commands", call -> call.push(true));
         add(run, table, "breakpoint", call -> call.push(false));
         add(run, table, "debug", call -> {});
-        add(run, table, "acl_check_cmd", this::aclCheckCommand);
+        add(run, table, "acl_check_cmd", RedisLibrary::aclCheckCommand);
         table.put(run, "REPL_NONE", 0.0);
         table.put(run, "REPL_AOF", (double) REPL_AOF);
         table.put(run, "REPL_SLAVE", (double) REPL_REPLICA);
@@ -105,7 +90,7 @@ final class RedisLibrary {
         return number;
     }
 
-    private void call(HostCall call) {
+    private static void call(HostCall call) {
         var reply = perform(call);
         if (reply instanceof LuaTable table && table.get(ERR) != null) {
             throw new LuaError(table);
@@ -113,72 +98,29 @@ final class RedisLibrary {
         call.push(reply);
     }
 
-    private void pcall(HostCall call) {
+    private static void pcall(HostCall call) {
         call.push(perform(call));
     }
 
-    private @Nullable Object perform(HostCall call) {
+    private static @Nullable Object perform(HostCall call) {
         var run = call.run();
         var running = RunningScript.of(run);
+        var arguments = running.engine.arguments;
         int count = call.count();
         if (count == 0) {
             return error(run, "Please specify at least one argument for this redis lib call");
         }
         try {
-            if (!layOut(call)) {
+            if (!arguments.layOut(call)) {
                 return error(run, "Lua redis lib command arguments must be strings or integers");
             }
-            running.calls.run(arguments, count);
-            return reader.read(run, running.calls.reply());
+            running.calls.run(arguments.slices(), count);
+            return running.engine.replies.read(run, running.calls.reply());
         } catch (CommandException e) {
             return LuaReplyReader.error(run, run.string(e.wire()));
         } finally {
-            text.clear();
+            arguments.clear();
         }
-    }
-
-    /// Copies the arguments into [#text] one after the other, and points the argument slices at them. The caller clears
-    /// [#text] after using them.
-    ///
-    /// @return false if an argument is neither a string nor a number
-    /// @throws CommandException if the arguments together are too long
-    private boolean layOut(HostCall call) {
-        int count = call.count();
-        grow(count + 1);
-        for (int i = 0; i < count; i++) {
-            offsets[i] = text.size();
-            switch (call.at(i + 1)) {
-                case LuaString string -> text.plain(string.bytes());
-                case Double number -> text.plain(argument(number).getBytes(StandardCharsets.US_ASCII));
-                case null, default -> {
-                    return false;
-                }
-            }
-        }
-        offsets[count] = text.size();
-        for (int i = 0; i < count; i++) {
-            arguments[i].point(text.address() + offsets[i], offsets[i + 1] - offsets[i]);
-        }
-        return true;
-    }
-
-    private void grow(int count) {
-        if (count <= arguments.length) {
-            return;
-        }
-        int old = arguments.length;
-        int room = Math.max(count, old * 2);
-        arguments = java.util.Arrays.copyOf(arguments, room);
-        offsets = java.util.Arrays.copyOf(offsets, room);
-        for (int i = old; i < room; i++) {
-            arguments[i] = new Slice();
-        }
-    }
-
-    /// Formats a number like C: whole numbers without a point, others with 17 digits.
-    private static String argument(double number) {
-        long whole = (long) number;
-        return whole == number ? Long.toString(whole) : LuaNumbers.format(number, 17);
     }
 
     private static LuaTable error(LuaRun run, String message) {
@@ -281,19 +223,21 @@ final class RedisLibrary {
         RunningScript.of(call.run()).calls.propagate(flags != 0);
     }
 
-    private void aclCheckCommand(HostCall call) {
+    private static void aclCheckCommand(HostCall call) {
         if (call.count() == 0) {
             throw raise(call, "Please specify at least one argument for this redis.acl_check_cmd() call");
         }
+        var running = RunningScript.of(call.run());
+        var arguments = running.engine.arguments;
         try {
-            if (!layOut(call)) {
+            if (!arguments.layOut(call)) {
                 throw raise(call, "redis.acl_check_cmd() command arguments must be strings or integers");
             }
-            call.push(RunningScript.of(call.run()).calls.mayRun(arguments, call.count()));
+            call.push(running.calls.mayRun(arguments.slices(), call.count()));
         } catch (CommandException unknown) {
             throw raise(call, "Invalid command passed to redis.acl_check_cmd()");
         } finally {
-            text.clear();
+            arguments.clear();
         }
     }
 }

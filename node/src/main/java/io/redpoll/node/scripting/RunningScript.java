@@ -19,6 +19,9 @@ final class RunningScript {
     final LuaRun run;
     final ScriptCalls calls;
 
+    /// The engine of the thread that runs the script.
+    final ScriptEngine engine;
+
     /// The SHA1 of a script, or the name of a function.
     final String name;
 
@@ -46,7 +49,15 @@ final class RunningScript {
     private boolean hasEnded;
     private @Nullable Runnable registration;
 
-    RunningScript(LuaRun run, ScriptCalls calls, String name, boolean isFunction, Call call, boolean holdsEverything) {
+    RunningScript(
+            ScriptEngine engine,
+            LuaRun run,
+            ScriptCalls calls,
+            String name,
+            boolean isFunction,
+            Call call,
+            boolean holdsEverything) {
+        this.engine = engine;
         this.run = run;
         this.calls = calls;
         this.name = name;
@@ -97,12 +108,12 @@ final class RunningScript {
         return true;
     }
 
-    /// Aborts the script so that it restarts on a worker thread. Does nothing if the script has changed data: it must
+    /// Aborts the script so that it restarts on a worker thread. Does nothing if the script cannot restart: it must
     /// then continue on the event loop. Called on the script's own thread, between two instructions.
     ///
     /// @throws OffloadException to abort the script
     void leaveLoop() {
-        if (!calls.hasWritten()) {
+        if (calls.mayRestart()) {
             throw OffloadException.INSTANCE;
         }
     }

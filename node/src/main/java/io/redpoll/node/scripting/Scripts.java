@@ -3,7 +3,6 @@ package io.redpoll.node.scripting;
 import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaStopped;
-import io.redpoll.lua.library.RandomSequence;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.OffloadException;
@@ -33,8 +32,8 @@ public final class Scripts implements AutoCloseable {
         this.longCommands = dispatch.longCommands();
         this.timer = timer;
         this.busyReplyMs = busyReplyMs;
-        var random = new RandomSequence();
-        this.engines = ThreadLocal.withInitial(() -> new ScriptEngine(random, version, running.newSlot()));
+        var globals = new ScriptGlobals(version);
+        this.engines = ThreadLocal.withInitial(() -> new ScriptEngine(globals, running.newSlot()));
     }
 
     /// The engine of the calling thread.
@@ -51,13 +50,21 @@ public final class Scripts implements AutoCloseable {
     }
 
     /// Creates the run, and executes it.
-    interface Body {
+    interface Body extends ScriptCalls.Variables {
         boolean isFunction();
 
         LuaRun begin(ScriptEngine engine);
 
         @Nullable
         Object[] run(LuaRun run);
+
+        /// Called after [#run], even if that failed, once its result or error has been converted to a reply.
+        default void end(LuaRun run) {}
+
+        @Override
+        default boolean areUnchanged() {
+            return true;
+        }
     }
 
     /// Runs a script for a call, and replies with its result.
@@ -76,7 +83,7 @@ public final class Scripts implements AutoCloseable {
         }
         boolean everywhere = history.needsEverything();
         while (true) {
-            var bounds = new ScriptCalls.Bounds(flags, mustRead, everywhere);
+            var bounds = new ScriptCalls.Bounds(flags, mustRead, everywhere, body);
             try {
                 call.control().runScript(call, bounds, calls -> run(call, name, calls, history, body, bounds));
                 return;
@@ -95,7 +102,7 @@ public final class Scripts implements AutoCloseable {
         var engine = engines.get();
         var run = body.begin(engine);
         boolean holdsEverything = bounds.everywhere() || call.session().isQueueing(); // as a transaction with a script
-        var script = new RunningScript(run, calls, name, body.isFunction(), call, holdsEverything);
+        var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsEverything);
         run.attach(script);
         engine.running.begin(script);
         if (call.session().isOffloaded()) {
@@ -120,6 +127,7 @@ public final class Scripts implements AutoCloseable {
         } catch (LuaStopped stopped) {
             throw CommandException.error("Script killed by user with " + script.killer() + "... script: " + name + ".");
         } finally {
+            body.end(run);
             engine.running.end();
             engine.end();
             script.end();

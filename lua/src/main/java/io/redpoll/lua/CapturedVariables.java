@@ -1,0 +1,72 @@
+package io.redpoll.lua;
+
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// The variables that some functions have captured, and the tables and functions that these refer to. Tells whether
+/// any of them has changed. Used by one thread at a time.
+///
+/// It compares a hash of all values with the hash at the beginning, so assignments cost nothing. Coroutines and host
+/// functions count by their identity only: there must be none with state at the beginning.
+public final class CapturedVariables {
+    private final List<LuaFunction> functions;
+    private final long firstHash;
+    private boolean hasChanged;
+
+    public CapturedVariables(Collection<LuaFunction> functions) {
+        this.functions = List.copyOf(functions);
+        firstHash = new Hash().of(this.functions);
+    }
+
+    /// Whether all values are as they were when this object was created. Visits all of them, until it has found a
+    /// change for the first time; from then on, it returns false at once.
+    public boolean areUnchanged() {
+        hasChanged = hasChanged || new Hash().of(functions) != firstHash;
+        return !hasChanged;
+    }
+
+    private static final class Hash {
+        /// The odd number closest to 2^64 divided by the golden ratio.
+        private static final long FACTOR = 0x9e3779b97f4a7c15L;
+
+        private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        private final ArrayDeque<Object> pending = new ArrayDeque<>();
+        private long hash;
+
+        long of(List<LuaFunction> functions) {
+            functions.forEach(this::add);
+            while (!pending.isEmpty()) {
+                var next = pending.remove();
+                mix(System.identityHashCode(next));
+                if (next instanceof LuaClosure closure) {
+                    for (var upvalue : closure.upvalues) {
+                        add(upvalue.get());
+                    }
+                } else if (next instanceof LuaTable table) {
+                    add(table.metatable);
+                    for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
+                        add(table.keyAt(slot));
+                        add(table.valueAt(slot));
+                    }
+                }
+            }
+            return hash;
+        }
+
+        private void add(@Nullable Object value) {
+            mix(value instanceof Double number ? ~Double.doubleToLongBits(number) : System.identityHashCode(value));
+            if ((value instanceof LuaClosure || value instanceof LuaTable) && seen.add(value)) {
+                pending.add(value);
+            }
+        }
+
+        private void mix(long bits) {
+            hash = Long.rotateLeft((hash ^ bits) * FACTOR, Integer.SIZE) + 1;
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.redpoll.node.scripting;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.lua.HostCall;
+import io.redpoll.lua.LuaNumbers;
+import io.redpoll.lua.LuaString;
+import io.redpoll.node.command.CommandException;
+import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.resp.RespWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/// The buffer for the arguments of a command that a script calls. Used by one thread.
+final class CommandArguments {
+    private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
+    private Slice[] slices = new Slice[16];
+    private int[] offsets = new int[16];
+
+    CommandArguments() {
+        text.checkGrowth(bytes -> {
+            if (bytes > Slice.VALUE_BYTES_MAX) {
+                throw CommandException.TEXT_TOO_LONG;
+            }
+        });
+        Arrays.setAll(slices, _ -> new Slice());
+    }
+
+    /// Copies the arguments into the buffer, and points [#slices()] at them. Call [#clear()] after using them.
+    ///
+    /// @return false if an argument is neither a string nor a number
+    /// @throws CommandException if the arguments together are too long
+    boolean layOut(HostCall call) {
+        int count = call.count();
+        grow(count + 1);
+        for (int i = 0; i < count; i++) {
+            offsets[i] = text.size();
+            switch (call.at(i + 1)) {
+                case LuaString string -> text.plain(string.bytes());
+                case Double number -> text.plain(argument(number).getBytes(StandardCharsets.US_ASCII));
+                case null, default -> {
+                    return false;
+                }
+            }
+        }
+        offsets[count] = text.size();
+        for (int i = 0; i < count; i++) {
+            slices[i].point(text.address() + offsets[i], offsets[i + 1] - offsets[i]);
+        }
+        return true;
+    }
+
+    /// One slice for each argument, valid until [#clear()]. The array may be longer.
+    Slice[] slices() {
+        return slices;
+    }
+
+    void clear() {
+        text.clear();
+    }
+
+    private void grow(int count) {
+        if (count <= slices.length) {
+            return;
+        }
+        int old = slices.length;
+        int room = Math.max(count, old * 2);
+        slices = Arrays.copyOf(slices, room);
+        offsets = Arrays.copyOf(offsets, room);
+        for (int i = old; i < room; i++) {
+            slices[i] = new Slice();
+        }
+    }
+
+    /// Formats a number like C: whole numbers without a point, others with 17 digits.
+    private static String argument(double number) {
+        long whole = (long) number;
+        return whole == number ? Long.toString(whole) : LuaNumbers.format(number, 17);
+    }
+}
