@@ -662,6 +662,23 @@ class ClusterCliTest {
         assertTrue(screen.contains("TLS needs --cert, --key and --cacert"), screen);
     }
 
+    @Test
+    void aofAcceptAcceptsAFileWithAWrongChecksum(@TempDir Path data) throws IOException {
+        var log = Files.createDirectory(data.resolve("appendonlydir"));
+        var manifest = Files.writeString(log.resolve("a.manifest"), "file a.1.incr.aof seq 1 type i\n");
+        Files.writeString(
+                log.resolve("a.1.incr.aof"),
+                "#REDPOLL batch offset=0 epoch=0 bytes=20 crc=00000000\r\n*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n");
+        assertEquals(1, run("", "aof", "check", data.toString()));
+        assertTrue(screen.contains("`cluster-cli aof accept " + manifest + "`"), screen);
+
+        assertEquals(0, run("", "aof", "accept", manifest.toString()), screen);
+        assertTrue(screen.contains("a.1.incr.aof is accepted"), screen);
+
+        run("", "aof", "check", data.toString());
+        assertFalse(screen.contains("is not loaded"), screen);
+    }
+
     private int run(String input, String... args) {
         var out = new StringWriter();
         var writer = new PrintWriter(out);

@@ -93,17 +93,23 @@ class BadInputTest {
     }
 
     @Test
-    void aFlippedByteInTheMiddleOfTheLogIsRefused(LocalServers servers) throws Exception {
+    void aChangedByteInTheLogIsRefusedUntilItIsAccepted(LocalServers servers) throws Exception {
         var node = writtenNode(servers);
         var increment = increment(servers, node);
         byte[] bytes = Files.readAllBytes(increment);
         int inValue = new String(bytes, StandardCharsets.ISO_8859_1).indexOf("value", bytes.length / 2);
-        bytes[inValue] ^= 0x40; // elsewhere it could be in a comment line, where it would not matter
+        bytes[inValue] = 0;
         Files.write(increment, bytes);
         var server = servers.server(node);
         server.start();
         assertNotEquals(0, server.awaitExit(WITHIN));
         says(server.log(), increment.getFileName().toString());
+        says(server.log(), "cluster-cli aof accept");
+
+        var accepted = Programs.cli(WITHIN, "aof", "accept", servers.home(node).toString());
+        assertEquals(0, accepted.code(), accepted.output());
+        server.startAndAwait(LocalServers.START);
+        assertEquals(1000L, Wire.ask(node, "DBSIZE"));
     }
 
     @Test

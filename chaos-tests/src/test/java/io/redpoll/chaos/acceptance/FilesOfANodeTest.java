@@ -98,7 +98,7 @@ class FilesOfANodeTest {
         damage(data.resolve("appendonlydir/appendonly.aof.1.incr.aof"));
         var checked = cli("aof", "check", "--json", data.toString());
         assertEquals(1, checked.code(), checked.output());
-        assertTrue(checked.output().contains("one bit flipped since it was written"), checked.output());
+        assertTrue(checked.output().contains("do not match its checksum"), checked.output());
         var noFile = cli("rdb", "check", data.resolve("other.rdb").toString());
         assertEquals(1, noFile.code(), noFile.output());
         assertTrue(noFile.output().contains("there is no file"), noFile.output());

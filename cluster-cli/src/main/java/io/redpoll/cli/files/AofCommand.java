@@ -6,6 +6,7 @@ import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.journal.AofCheck;
+import io.redpoll.node.journal.AofEdits;
 import io.redpoll.node.journal.AofTruncatedCopy;
 import io.redpoll.node.journal.CommandSink;
 import io.redpoll.node.journal.Disk;
@@ -22,16 +23,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// Checks and copies the append-only file of a node that is not running.
+/// Checks, accepts and copies the append-only file of a node that is not running.
 @Command(
         name = "aof",
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
-        description = "Checks the append-only file of a stopped node, or copies it up to some point.",
+        description = "Checks the append-only file of a stopped node, accepts edits, or copies it up to some point.",
         footer = {
             "",
             "Examples:",
             "  cluster-cli aof check /data/node-1",
+            "  cluster-cli aof accept /data/node-1",
             "  cluster-cli aof truncate --at 2026-03-01T09:30:00Z --to /data/copy /data/node-1",
             "  cluster-cli aof truncate --at 81432 --to /data/copy /data/node-1"
         })
@@ -84,6 +86,28 @@ public final class AofCommand {
                             found.epoch()));
         }
         return found.problems().isEmpty() ? 0 : 1;
+    }
+
+    @Command(
+            name = "accept",
+            mixinStandardHelpOptions = true,
+            description = {
+                "Lets a node load files that you edited on purpose, although their checksums are wrong.",
+                "It cannot tell an edit from damage: the node will serve whatever the files contain now."
+            })
+    int accept(@Parameters(paramLabel = "DIR", description = PATH) Path path) {
+        var config = LogDirectory.at(path);
+        try {
+            var accepted = AofEdits.accept(config, Disk.system(), new Base());
+            var ok = terminal.styled(Style.GOOD, "[OK]");
+            accepted.forEach(file -> terminal.line("%s %s is accepted as it is now".formatted(ok, file)));
+            if (accepted.isEmpty()) {
+                terminal.line("%s %s has no changes to accept".formatted(ok, config.path()));
+            }
+            return 0;
+        } catch (IOException e) {
+            throw new OperatorException("nothing was accepted: " + e.getMessage());
+        }
     }
 
     @Command(

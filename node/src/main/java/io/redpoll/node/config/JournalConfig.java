@@ -45,9 +45,9 @@ public record JournalConfig(
         NO
     }
 
-    /// Whether to load a file that is not damaged, but whose checksums do not match.
+    /// Whether to load a file that checksums do not cover. A wrong checksum is refused unless it was accepted.
     public enum Verify {
-        /// Files that a person edited, or that another server wrote, are loaded with a warning.
+        /// Files whose edit was accepted, or that another server wrote, are loaded with a warning.
         LENIENT,
         /// Such files are refused: each byte must be as this server wrote it.
         STRICT

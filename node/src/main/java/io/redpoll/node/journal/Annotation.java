@@ -64,6 +64,11 @@ record Annotation(String kind, Map<String, String> values) {
         return isDecodable(values.getOrDefault("by", "")) ? new Annotation(words[0], values) : null;
     }
 
+    /// Whether a comment is one of our lines with a checksum, even if a part of it is damaged.
+    static boolean resemblesOurs(String line) {
+        return line.contains("REDPOLL") || line.contains(" crc=");
+    }
+
     private static boolean isDecodable(String name) {
         try {
             return !URLDecoder.decode(name, StandardCharsets.UTF_8).isEmpty() || name.isEmpty();

@@ -42,7 +42,7 @@ public final class AofCheck {
         if (manifest.isEmpty()) {
             return nothing(config.path() + " has no manifest that names a file: there is no log");
         }
-        var walk = new AofWalk(disk, config.path(), manifest, AofWalk.visiting(sink));
+        var walk = new AofWalk(disk, config, manifest, AofWalk.visiting(sink));
         var problems = walk.warnings();
         try {
             walk.run();

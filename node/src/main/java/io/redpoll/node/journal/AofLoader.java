@@ -31,7 +31,7 @@ public final class AofLoader {
             return new AofLoadResult(
                     false, 0, EpochTable.EMPTY, false, 0, 0, 0, List.of(), new AofLoadResult.Files(manifest, 0, false));
         }
-        var walk = new AofWalk(disk, config.path(), manifest, AofWalk.visiting(sink));
+        var walk = new AofWalk(disk, config, manifest, AofWalk.visiting(sink));
         walk.run();
         if (walk.isEdited() && config.verify() == Verify.STRICT) {
             throw new JournalException(
@@ -45,6 +45,9 @@ public final class AofLoader {
         var torn = walk.torn();
         if (torn != null) {
             warnings.add(repair(torn));
+            if (walk.changedFiles().contains(torn.path())) {
+                AofEdits.markAccepted(disk, torn.path());
+            }
             crc = torn.crc();
             truncatedBytes = torn.bytes();
         }

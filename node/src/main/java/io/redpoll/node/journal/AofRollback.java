@@ -38,7 +38,7 @@ public final class AofRollback {
     public @Nullable Path cut(long offset) throws IOException {
         var manifest = Manifest.read(disk, config.path(), config.appendFile());
         var search = CutSearch.at(offset, BASE_AS_IT_IS);
-        var walk = new AofWalk(disk, config.path(), manifest, search);
+        var walk = new AofWalk(disk, config, manifest, search);
         walk.run();
         if (walk.torn() != null || walk.isEdited()) {
             throw new JournalException("%s was edited or not written to its end: it was not truncated at position %d"

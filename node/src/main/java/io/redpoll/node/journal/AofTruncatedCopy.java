@@ -77,7 +77,7 @@ public final class AofTruncatedCopy {
         var rest =
                 new Manifest(null, increments.subList(increments.indexOf(first.file()), increments.size()), List.of());
         var ends = new TimestampPositions(second);
-        var walk = new AofWalk(disk, from.path(), rest, ends);
+        var walk = new AofWalk(disk, from, rest, ends).acceptingChanges(); // it does not begin at position 0
         try {
             walk.run();
         } catch (JournalException damaged) {
@@ -97,7 +97,7 @@ public final class AofTruncatedCopy {
     private AofWalk walk(CutSearch search) throws IOException {
         requireEmpty(to.directory());
         requireEmpty(to.path());
-        var walk = new AofWalk(disk, from.path(), manifest(), search);
+        var walk = new AofWalk(disk, from, manifest(), search);
         try {
             walk.run();
         } catch (JournalException e) {

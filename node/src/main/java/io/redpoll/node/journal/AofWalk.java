@@ -1,5 +1,6 @@
 package io.redpoll.node.journal;
 
+import io.redpoll.node.config.JournalConfig;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.io.IOException;
@@ -7,7 +8,9 @@ import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -19,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 /// The annotation of a batch precedes its bytes and contains their number and checksum.
 /// - Fewer bytes than announced, and the file ends there: the write was interrupted (*torn*). The existing bytes are
 ///   right. A file from whose end somebody removed whole records looks the same, and is treated the same.
-/// - As many bytes as announced, another checksum, and a single flipped bit explains the difference: the *disk* has
-///   damaged the file. It is refused.
-/// - Any other difference, or bytes after the last announced one, as long as everything can be parsed as commands:
-///   somebody has *edited* the file. It is loaded, but its positions no longer agree with those of other nodes.
+/// - Commands after the last announced byte, or a file without annotations: another server wrote them. They are loaded,
+///   but the log counts as *edited*: its positions no longer agree with those of other nodes.
+/// - Any other difference from the annotations: the file has *changed*. Damage and a deliberate edit look the same, so
+///   it is refused, unless the operator has [accepted][AofEdits] it. Then the log counts as edited, too.
 /// - Bytes that cannot be parsed as commands: the file is refused, whatever the reason.
 ///
 /// A record whose length points beyond the file is torn only if the announced bytes are missing, too; otherwise one
@@ -39,8 +42,6 @@ final class AofWalk {
 
     private static final int RDB_MARK_BYTES_MAX = 128;
     private static final String CUT_LINE = Annotation.MARK + Annotation.CUT + " ";
-    private static final String FLIPPED = " one bit flipped since it was written, as the checksum shows";
-    private static final long FLIP_SEARCH_BYTES_MAX = 16 << 20;
 
     /// Receives what the files contain.
     interface Visitor extends CommandSink {
@@ -65,7 +66,7 @@ final class AofWalk {
     record Torn(Path path, long keep, long bytes, String cutLine, int crc) {}
 
     private final Disk disk;
-    private final Path directory;
+    private final JournalConfig config;
     private final Manifest manifest;
     private final Visitor visitor;
     private final AnnotationChecksum chain = new AnnotationChecksum();
@@ -74,6 +75,8 @@ final class AofWalk {
     private EpochTable epochs = EpochTable.EMPTY;
     private long lastEpoch;
     private boolean edited;
+    private boolean acceptsChanges;
+    private final Set<Path> changedFiles = new LinkedHashSet<>();
     private long commands;
     private final List<String> warnings = new ArrayList<>();
     private @Nullable Torn torn;
@@ -100,11 +103,17 @@ final class AofWalk {
     private long lineAt;
     private long bytesAt;
 
-    AofWalk(Disk disk, Path directory, Manifest manifest, Visitor visitor) {
+    AofWalk(Disk disk, JournalConfig config, Manifest manifest, Visitor visitor) {
         this.disk = disk;
-        this.directory = directory;
+        this.config = config;
         this.manifest = manifest;
         this.visitor = visitor;
+    }
+
+    /// Makes the walk treat every file as if the operator had accepted it.
+    AofWalk acceptingChanges() {
+        acceptsChanges = true;
+        return this;
     }
 
     void run() throws IOException {
@@ -116,9 +125,7 @@ final class AofWalk {
         }
         for (var increment : manifest.increments()) {
             if (torn != null) {
-                throw new JournalException(
-                        "%s ends in the middle of a record at byte %d, but is not the last file of the log. Restore it from a copy or from another node."
-                                .formatted(torn.path(), torn.keep()));
+                throw corrupt(torn.keep(), "begins an incomplete record, but this is not the last file of the log");
             }
             if (visitor.isDone(this)) {
                 return;
@@ -129,7 +136,7 @@ final class AofWalk {
 
     private void walk(Manifest.Entry entry) throws IOException {
         file = entry;
-        path = directory.resolve(entry.name());
+        path = config.path().resolve(entry.name());
         if (!disk.exists(path)) {
             throw new JournalException(
                     "%s is named in the manifest, but missing. Restore it from a copy or from another node."
@@ -163,23 +170,36 @@ final class AofWalk {
         if (!inBase) {
             throw corrupt(0, "begins an RDB file, which only a base may be");
         }
-        long end = visitor.snapshot(path, address, size);
-        var mark = RDB_MARK.matcher(head());
+        long end = readSnapshot();
+        var mark = RDB_MARK.matcher(text(0, Math.min(size, RDB_MARK_BYTES_MAX)));
         if (mark.find()) {
             ours = true;
             complete = true; // the end of the snapshot was found
             position = Long.parseLong(mark.group(1));
             lastEpoch = Math.max(lastEpoch, Long.parseLong(mark.group(2)));
             if (end < size) {
-                edit(end, "comes after the end of the RDB file");
+                changed(end, "comes after the end of the RDB file");
             }
         }
         return end;
     }
 
-    private String head() {
-        int length = (int) Math.min(size, RDB_MARK_BYTES_MAX);
-        return new String(new Slice().point(address, length).toBytes(), StandardCharsets.ISO_8859_1);
+    private long readSnapshot() throws IOException {
+        try {
+            return visitor.snapshot(path, address, size);
+        } catch (IOException e) {
+            if (manifest.increments().isEmpty()) {
+                throw e; // an RDB file that has only just become the base
+            }
+            throw new IOException(
+                    "%s (`%s` accepts only edited commands. To load an RDB file that you edited on purpose, start once with rdbchecksum no.)"
+                            .formatted(e.getMessage(), AofEdits.command(config.path(), config.appendFile())),
+                    e);
+        }
+    }
+
+    private String text(long at, long length) {
+        return new String(new Slice().point(address + at, (int) length).toBytes(), StandardCharsets.ISO_8859_1);
     }
 
     private void records(long from) throws IOException {
@@ -215,8 +235,8 @@ final class AofWalk {
             visitor.command(db, cursor.arguments(), cursor.count());
         } catch (IllegalArgumentException e) {
             throw new JournalException(
-                    "Cannot run a command of the append-only file %s, at byte %d: %s. The node does not start with a part of its data. If a module or a newer version wrote the command, start that version with the same modules; otherwise remove the command from the file."
-                            .formatted(path, at, e.getMessage()));
+                    "Cannot run a command of the append-only file %s, at byte %d: %s. The node does not start with a part of its data. If a module or a newer version wrote the command, start that version with the same modules. %s"
+                            .formatted(path, at, e.getMessage(), remedy()));
         }
         commands++;
     }
@@ -317,8 +337,7 @@ final class AofWalk {
         if (batch != null && at >= bytesAt + batch.number("bytes")) {
             finish(at);
         }
-        torn = tornAt(at);
-        return size;
+        return tearAt(at);
     }
 
     private long zerosFrom() {
@@ -343,12 +362,9 @@ final class AofWalk {
         if (inBase && !ours && manifest.increments().isEmpty()) {
             edit(0, "begins a file without annotations"); // by Redis 6: such a file stays in use until it is converted
         } else if (inBase) {
-            throw new JournalException(
-                    "%s ends in the middle of a record at byte %d. A base file is never truncated: restore it from a copy or from another node."
-                            .formatted(path, at));
+            throw corrupt(at, "begins an incomplete record, but a base file is never truncated");
         }
-        torn = tornAt(at);
-        return size;
+        return tearAt(at);
     }
 
     /// Whether the file ends in the middle of a cut line: the power failed again while a torn end was being repaired.
@@ -359,6 +375,28 @@ final class AofWalk {
             }
         }
         return true;
+    }
+
+    private long tearAt(long at) throws IOException {
+        if (batch != null && hidesCutLine(at)) {
+            changed(lineAt, "begins a batch that was cut off earlier, and whose records no longer end at the cut");
+        }
+        torn = tornAt(at);
+        return size;
+    }
+
+    /// Whether the batch has a cut line that was read as part of a record. A batch that was cut off announces bytes
+    /// that
+    /// are missing, so a damaged length in it would otherwise make all later batches look like one torn record.
+    private boolean hidesCutLine(long tornAt) {
+        for (long at = bytesAt; at + CUT_LINE.length() <= size; at++) {
+            if (at != tornAt
+                    && Memory.getByte(address + at) == '#'
+                    && text(at, CUT_LINE.length()).equals(CUT_LINE)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private Torn tornAt(long at) {
@@ -373,19 +411,30 @@ final class AofWalk {
 
     private void endOfFile() throws IOException {
         var last = batch;
-        if (last != null && bytesAt + last.number("bytes") > size) {
-            torn = tornAt(size);
+        if (last != null && isInterrupted(last)) {
+            tearAt(size);
             return;
         }
         finish(size);
         if (inBase && ours && !complete) {
-            throw new JournalException(
-                    "%s has no last line: it is not complete. Restore it from a copy or from another node."
-                            .formatted(path));
+            changed(size, "is the end of the base, which has no last line");
         }
         if (!ours && !unannounced && size > 0) {
             edit(0, "begins a file without annotations");
         }
+    }
+
+    /// Whether the last batch of the log lacks bytes. It does not if its checksum shows that only the announced number
+    /// is
+    /// wrong.
+    private boolean isInterrupted(Annotation last) {
+        long present = size - bytesAt;
+        if (present >= last.number("bytes")
+                || !file.equals(manifest.increments().getLast())) {
+            return false;
+        }
+        var line = Annotation.batch(last.number("offset"), last.number("epoch"), present);
+        return chain.after(crcBefore).add(line).add(address + bytesAt, present).value() != crc;
     }
 
     private long lineEnd(long at) {
@@ -414,8 +463,10 @@ final class AofWalk {
             long second = Annotation.second(address + at, (int) (end - at));
             if (second >= 0) {
                 visitor.runAt(second);
+            } else if (ours || Annotation.resemblesOurs(text(at, end - at))) {
+                changed(at, "begins an annotation that cannot be read");
             }
-            // A comment, perhaps added by an operator. The batch's checksum shows whether it was added later.
+            // A file of another server may have any other comment.
             return end;
         }
         switch (line.kind()) {
@@ -426,7 +477,7 @@ final class AofWalk {
             case Annotation.NOOP -> noop(line, at);
             case Annotation.BASE -> base(line, at);
             case Annotation.END -> end(line, at, end);
-            default -> edit(at, "has an annotation of an unknown kind");
+            default -> changed(at, "has an annotation of an unknown kind");
         }
         return end;
     }
@@ -440,8 +491,12 @@ final class AofWalk {
         if (inBase || line.crc() < 0 || offset < 0 || line.number("bytes") < 0 || line.number("epoch") < 0) {
             throw corrupt(at, "begins an annotation that cannot be read");
         }
+        if (unannounced) {
+            changed(at, "begins a batch after bytes that no annotation announced");
+            unannounced = false;
+        }
         if (offset != position) {
-            edit(at, "goes on at position " + offset + " where " + position + " was expected");
+            changed(at, "goes on at position " + offset + " where " + position + " was expected");
             position = offset;
         }
         ours = true;
@@ -462,39 +517,23 @@ final class AofWalk {
         }
         batch = null;
         long announced = line.number("bytes");
-        if (end - bytesAt != announced) {
-            edit(lineAt, "announces " + announced + " bytes, but " + (end - bytesAt) + " follow");
-            return;
+        if (end - bytesAt < announced) {
+            changed(lineAt, "announces " + announced + " bytes, but " + (end - bytesAt) + " follow");
+        } else if (chained(bytesAt + announced).value() != crc) {
+            changed(lineAt, "begins a batch of " + announced + " bytes that do not match its checksum");
+        } else if (end - bytesAt > announced) {
+            unannounced = true;
+            edit(bytesAt + announced, "begins records that no annotation announced");
+        } else {
+            finished++;
+            verifiedEnd = position;
         }
-        int found = chained(end).value();
-        if (found != crc) {
-            refuseFlip(crc, found, end);
-            edit(lineAt, "begins a batch whose checksum does not match its bytes");
-            return;
-        }
-        finished++;
-        verifiedEnd = position;
     }
 
     /// The checksum that the current batch would have if it ended at `end`.
     private AnnotationChecksum chained(long end) {
         long prefix = bytesAt - lineAt - Annotation.CRC_BYTES;
         return chain.after(crcBefore).add(address + lineAt, prefix).add(address + bytesAt, end - bytesAt);
-    }
-
-    private void refuseFlip(int stated, int found, long end) throws IOException {
-        long bytes = end - bytesAt;
-        long line = inBase ? 0 : bytesAt - lineAt - Annotation.CRC_BYTES;
-        long distance = AnnotationChecksum.flippedByte(stated, found, Math.min(bytes + line, FLIP_SEARCH_BYTES_MAX));
-        if (distance >= bytes) {
-            throw corrupt(lineAt, "begins a line that has" + FLIPPED);
-        }
-        if (distance >= 0) {
-            throw corrupt(end - 1 - distance, "has" + FLIPPED);
-        }
-        if (AnnotationChecksum.isOneBitApart(stated, found)) {
-            throw corrupt(lineAt, "begins a line whose checksum has" + FLIPPED);
-        }
     }
 
     /// The annotation that marks the current batch as deliberately cut at `end`; empty outside a batch.
@@ -509,15 +548,15 @@ final class AofWalk {
         return chained(end).add(Annotation.cut(position)).value();
     }
 
-    private void cut(Annotation line, long at, long end) {
+    private void cut(Annotation line, long at, long end) throws IOException {
         if (batch == null || line.number("offset") != position) {
-            edit(at, "has a cut line, although no batch was cut off here");
+            changed(at, "has a cut line, although no batch was cut off here");
         } else if (line.crc()
                 != (chained(at)
                                 .add(address + at, end - at - Annotation.CRC_BYTES)
                                 .value()
                         & 0xffffffffL)) {
-            edit(at, "has a cut line whose checksum does not match the bytes before it");
+            changed(at, "has a cut line whose checksum does not match the bytes before it");
         }
         batch = null;
         crc = (int) line.crc();
@@ -551,11 +590,11 @@ final class AofWalk {
         epochs = epochs.with(start.epoch(), start.offset(), start.coordinator());
     }
 
-    private void noop(Annotation line, long at) {
+    private void noop(Annotation line, long at) throws IOException {
         begins(at);
         long length = line.number("length");
         if (line.number("offset") != position || length < 1 || length > Frame.PAYLOAD_BYTES_MAX) {
-            edit(at, "has a noop line with a wrong position or length");
+            changed(at, "has a noop line with a wrong position or length");
         } else {
             passes(length);
         }
@@ -578,15 +617,21 @@ final class AofWalk {
         int stated = (int) line.crc();
         int found = chain.after(0).add(address, end - Annotation.CRC_BYTES).value();
         if (end != size) {
-            edit(end, "comes after the last line");
+            changed(end, "comes after the last line");
         } else if (line.number("bytes") != at) {
-            edit(at, "announces " + line.number("bytes") + " bytes, but " + at + " are there");
+            changed(at, "announces " + line.number("bytes") + " bytes, but " + at + " are there");
         } else if (stated != found) {
-            bytesAt = 0;
-            lineAt = at;
-            refuseFlip(stated, found, end - Annotation.CRC_BYTES);
-            edit(at, "has a checksum that does not match the bytes before it");
+            changed(at, "has a checksum that does not match the bytes before it");
         }
+    }
+
+    /// Handles bytes that differ from what the annotations say: refuses the file, unless the operator has accepted it.
+    private void changed(long at, String what) throws IOException {
+        if (!acceptsChanges && !changedFiles.contains(path) && !AofEdits.isAccepted(disk, path)) {
+            throw corrupt(at, what);
+        }
+        changedFiles.add(path);
+        edit(at, what);
     }
 
     private void edit(long at, String what) {
@@ -597,9 +642,17 @@ final class AofWalk {
     }
 
     private JournalException corrupt(long at, String what) {
-        return new JournalException(
-                "%s: byte %d %s. The file is damaged; the node does not start with a part of its data. Restore the file from a copy or let the node copy its data from another; or, if you made this change on purpose, remove the lines that begin with #REDPOLL and make the rest valid (redis-check-aof finds the place)."
-                        .formatted(path, at, what));
+        return new JournalException("%s: byte %d %s. The file is damaged or was edited, so it is not loaded. %s"
+                .formatted(path, at, what, remedy()));
+    }
+
+    private String remedy() {
+        return AofEdits.remedy(config.path(), config.appendFile());
+    }
+
+    /// The files that have changed since they were written, and are accepted.
+    Set<Path> changedFiles() {
+        return changedFiles;
     }
 
     long position() {

@@ -90,6 +90,15 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
 
     /// The manifest in `directory`; [#EMPTY] if there is none.
     static Manifest read(Disk disk, Path directory, String prefix) throws IOException {
+        return read(disk, directory, prefix, true);
+    }
+
+    /// Like [#read], but the checksum may be wrong.
+    static Manifest readEdited(Disk disk, Path directory, String prefix) throws IOException {
+        return read(disk, directory, prefix, false);
+    }
+
+    private static Manifest read(Disk disk, Path directory, String prefix, boolean verifies) throws IOException {
         var path = directory.resolve(nameFor(prefix));
         if (!disk.exists(path)) {
             return EMPTY;
@@ -98,17 +107,24 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
         try (var arena = Arena.ofConfined()) {
             bytes = disk.map(path, arena).toArray(ValueLayout.JAVA_BYTE);
         }
-        verify(path, new String(bytes, StandardCharsets.ISO_8859_1));
-        return parse(path, new String(bytes, StandardCharsets.UTF_8));
+        try {
+            verify(path, new String(bytes, StandardCharsets.ISO_8859_1), verifies);
+            return parse(path, new String(bytes, StandardCharsets.UTF_8));
+        } catch (JournalException damaged) {
+            throw new JournalException(damaged.getMessage() + " " + AofEdits.remedy(directory, prefix));
+        }
     }
 
     /// @param bytes one character for each byte of the file
-    private static void verify(Path path, String bytes) throws JournalException {
+    private static void verify(Path path, String bytes, boolean comparesChecksum) throws JournalException {
         var head = HEAD_LINE.matcher(bytes);
-        if (head.lookingAt() && !head.group(1).equals(sumOf(bytes.substring(head.end())))) {
-            throw new JournalException(
-                    "%s: the checksum in the first line does not match the other lines. Restore it from a copy; or, if you made this change on purpose, remove the first line."
-                            .formatted(path));
+        if (!head.lookingAt()) {
+            // If its line feed is damaged, the first line is a comment that hides the first file.
+            if (Annotation.resemblesOurs(bytes.lines().findFirst().orElse(""))) {
+                throw damaged(path, 1, "is not \"" + HEAD + "crc=CHECKSUM\"");
+            }
+        } else if (comparesChecksum && !head.group(1).equals(sumOf(bytes.substring(head.end())))) {
+            throw damaged(path, 1, "has a checksum that does not match the other lines");
         }
     }
 
@@ -156,8 +172,7 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     }
 
     private static JournalException damaged(Path path, int line, String what) {
-        return new JournalException(
-                "%s: line %d %s. Correct it, or restore the directory from a copy.".formatted(path, line, what));
+        return new JournalException("%s: line %d %s.".formatted(path, line, what));
     }
 
     String text() {
@@ -189,6 +204,7 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
         }
         for (var entry : history) {
             disk.delete(directory.resolve(entry.name()));
+            AofEdits.forget(disk, directory.resolve(entry.name()));
         }
         var rest = new Manifest(base, increments, List.of());
         rest.save(disk, directory, prefix);

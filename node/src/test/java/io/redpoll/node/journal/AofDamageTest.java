@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A log with a base, two increments and a manifest, damaged at many positions. Either it is refused with a clear
-/// error, or it is loaded with a warning, or the damage does not matter; always in little time and with little memory.
+/// error, or its torn end is cut off, or the damage does not matter; always in little time and with little memory.
 @Tag("slow")
 class AofDamageTest {
     private static final Path LOG = AofNode.CONFIG.path();
@@ -101,7 +101,9 @@ class AofDamageTest {
         long began = bean.getCurrentThreadCpuTime();
         long allocatedBefore = bean.getCurrentThreadAllocatedBytes();
         try {
-            told = String.join(" ", load(damaged, content).warnings());
+            var loaded = load(damaged, content);
+            assertFalse(loaded.edited(), () -> loaded.warnings() + ": " + where);
+            told = String.join(" ", loaded.warnings());
             if (told.isEmpty()) {
                 assertEquals(whole.sum, content.sum, () -> "other data, and not a word: " + where);
             }

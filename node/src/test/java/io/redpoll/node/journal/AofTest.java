@@ -3,7 +3,6 @@ package io.redpoll.node.journal;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -264,47 +263,28 @@ class AofTest {
     }
 
     @Test
-    void anyFlippedBitIsNoticed() throws IOException {
-        var node = written();
-        long end = node.journal.end();
-        node.kill();
-        var whole = disk.bytes(FIRST);
-        int refused = 0;
-        int told = 0;
+    void anyFlippedBitIsRefused() throws IOException {
+        written().kill();
+        assertEveryFlippedBitIsRefused(FIRST);
+    }
+
+    private void assertEveryFlippedBitIsRefused(Path file) {
+        var whole = disk.bytes(file);
         for (int bit = 0; bit < whole.length * 8; bit++) {
             var damaged = disk.copy();
             var bytes = whole.clone();
             bytes[bit / 8] ^= (byte) (1 << bit % 8);
-            damaged.put(FIRST, bytes);
-            try {
-                var loaded = AofNode.load(damaged, AofNode.CONFIG, new ArrayList<>());
-                int at = bit;
-                assertNotEquals(List.of(), loaded.warnings(), () -> "bit " + at % 8 + " of byte " + at / 8);
-                assertTrue(loaded.edited() || loaded.end() <= end);
-                told++;
-            } catch (JournalException e) {
-                assertTrue(String.valueOf(e.getMessage()).contains(FIRST.toString()), e.getMessage());
-                refused++;
-            }
+            damaged.put(file, bytes);
+            var refused = assertThrows(
+                    JournalException.class,
+                    () -> AofNode.load(damaged, AofNode.CONFIG, new ArrayList<>()),
+                    "bit " + bit);
+            assertTrue(String.valueOf(refused.getMessage()).contains(file.toString()), refused.getMessage());
         }
-        assertTrue(told < refused / 5, refused + " refused, " + told + " told");
     }
 
     @Test
-    void aFlippedBitInAValueIsRefusedAndNamed() throws IOException {
-        written().kill();
-        var bytes = disk.bytes(FIRST);
-        int at = text(FIRST).indexOf("\r\nb\r\n") + 2;
-        bytes[at] ^= 1;
-        disk.put(FIRST, bytes);
-        var refused = assertThrows(JournalException.class, () -> AofNode.on(disk));
-        assertTrue(
-                String.valueOf(refused.getMessage()).contains("byte " + at + " has one bit flipped"),
-                refused.getMessage());
-    }
-
-    @Test
-    void anEditedFileLoadsButItsHistoryIsNoLongerClaimed() throws IOException {
+    void anAcceptedEditLoadsButItsHistoryIsNoLongerClaimed() throws IOException {
         var node = written();
         long end = node.journal.end();
         node.kill();
@@ -313,6 +293,7 @@ class AofTest {
                 text(FIRST)
                         .replace("*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\n2\r\n", "")
                         .getBytes(StandardCharsets.UTF_8));
+        AofEdits.accept(AofNode.CONFIG, disk, (_, _, _) -> {});
         try (var again = AofNode.on(disk)) {
             assertTrue(again.loaded.edited());
             assertEquals(EpochTable.EMPTY, again.loaded.epochs());
@@ -338,26 +319,11 @@ class AofTest {
         }
         var base = LOG.resolve("appendonly.aof.1.base.aof");
         var whole = disk.bytes(base);
-        for (int bit = 0; bit < whole.length * 8; bit++) {
-            var damaged = disk.copy();
-            var bytes = whole.clone();
-            bytes[bit / 8] ^= (byte) (1 << bit % 8);
-            damaged.put(base, bytes);
-            try {
-                assertTrue(
-                        AofNode.load(damaged, AofNode.CONFIG, new ArrayList<>()).edited(), "bit " + bit);
-            } catch (JournalException e) {
-                assertTrue(String.valueOf(e.getMessage()).contains(base.toString()), e.getMessage());
-            }
-        }
+        assertEveryFlippedBitIsRefused(base);
         for (int length = 0; length < whole.length; length++) {
             var torn = disk.copy();
             torn.put(base, Arrays.copyOf(whole, length));
-            if (length > 0) {
-                assertThrows(JournalException.class, () -> AofNode.load(torn, AofNode.CONFIG, new ArrayList<>()));
-            } else {
-                assertTrue(AofNode.load(torn, AofNode.CONFIG, new ArrayList<>()).edited());
-            }
+            assertThrows(JournalException.class, () -> AofNode.load(torn, AofNode.CONFIG, new ArrayList<>()));
         }
     }
 

@@ -101,8 +101,9 @@ class AofTruncatedCopyTest {
         var found = AofCheck.run(AofNode.CONFIG, disk, NOTHING);
         assertEquals(first, found.verifiedEnd());
         assertEquals(1, found.problems().size());
+        int batchAt = text(increment).lastIndexOf("#REDPOLL batch", at);
         assertTrue(
-                found.problems().getFirst().contains("byte " + at),
+                found.problems().getFirst().contains("byte " + batchAt + " begins a batch"),
                 found.problems().getFirst());
 
         var refused = refusal(() -> copyTo(target()).upTo(second));
@@ -210,6 +211,7 @@ class AofTruncatedCopyTest {
         var increment = AofNode.CONFIG.path().resolve("appendonly.aof.1.incr.aof");
         var edited = text(increment).replace(AofNode.resp("SET", "one", "1"), AofNode.resp("SET", "one", "12345"));
         disk.put(increment, edited.getBytes(StandardCharsets.ISO_8859_1));
+        AofEdits.accept(AofNode.CONFIG, disk, NOTHING);
         assertTrue(AofNode.load(disk, AofNode.CONFIG, new ArrayList<>()).edited());
         var strict = JournalConfigs.like(AofNode.CONFIG).strict().build();
         var refused = refusal(() -> AofNode.load(disk, strict, new ArrayList<>()));

@@ -1,0 +1,91 @@
+package io.redpoll.node.journal;
+
+import io.redpoll.node.config.JournalConfig;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Records that an operator has edited files of the log on purpose, so that a node loads them although their checksums
+/// are wrong.
+///
+/// An accepted file is not changed. It gets a second file, `NAME.accepted`, with its length and checksum, so any
+/// further
+/// change is refused again.
+public final class AofEdits {
+    private static final String SUFFIX = ".accepted";
+
+    private AofEdits() {}
+
+    /// Accepts the log as it is now. No node may be using it.
+    ///
+    /// @param base reads the snapshot at the beginning of the log, if there is one
+    /// @return the files that had changed; empty if none had
+    /// @throws JournalException if nothing was accepted, because the files cannot be read as commands
+    public static List<Path> accept(JournalConfig config, Disk disk, CommandSink base) throws IOException {
+        var manifest = Manifest.readEdited(disk, config.path(), config.appendFile());
+        var walk = new AofWalk(disk, config, manifest, AofWalk.visiting(base)).acceptingChanges();
+        walk.run();
+        var accepted = new ArrayList<>(walk.changedFiles());
+        for (var file : accepted) {
+            markAccepted(disk, file);
+        }
+        try {
+            Manifest.read(disk, config.path(), config.appendFile());
+        } catch (JournalException wrongChecksum) {
+            manifest.save(disk, config.path(), config.appendFile());
+            accepted.add(config.path().resolve(Manifest.nameFor(config.appendFile())));
+        }
+        return accepted;
+    }
+
+    static void markAccepted(Disk disk, Path file) throws IOException {
+        disk.replace(markOf(file), describe(disk, file));
+    }
+
+    static boolean isAccepted(Disk disk, Path file) throws IOException {
+        if (!disk.exists(markOf(file))) {
+            return false;
+        }
+        try (var arena = Arena.ofConfined()) {
+            var mark = disk.map(markOf(file), arena).toArray(ValueLayout.JAVA_BYTE);
+            return new String(mark, StandardCharsets.ISO_8859_1).equals(describe(disk, file));
+        }
+    }
+
+    /// Called when a file of the log is deleted.
+    static void forget(Disk disk, Path file) throws IOException {
+        if (disk.exists(markOf(file))) {
+            disk.delete(markOf(file));
+        }
+    }
+
+    private static Path markOf(Path file) {
+        return file.resolveSibling(file.getFileName() + SUFFIX);
+    }
+
+    private static String describe(Disk disk, Path file) throws IOException {
+        try (var arena = Arena.ofConfined()) {
+            var bytes = disk.map(file, arena);
+            int crc = new AnnotationChecksum()
+                    .after(0)
+                    .add(bytes.address(), bytes.byteSize())
+                    .value();
+            return "bytes=" + bytes.byteSize() + " crc=" + AnnotationChecksum.digits(crc) + "\n";
+        }
+    }
+
+    /// What an operator can do about a file that is refused.
+    static String remedy(Path directory, String prefix) {
+        return "Restore it from a copy, or let the node copy its data from another node. If you edited it on purpose, correct any invalid syntax and run `%s`."
+                .formatted(command(directory, prefix));
+    }
+
+    static String command(Path directory, String prefix) {
+        return "cluster-cli aof accept "
+                + directory.resolve(Manifest.nameFor(prefix)).toAbsolutePath().normalize();
+    }
+}
