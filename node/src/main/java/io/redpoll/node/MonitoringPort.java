@@ -1,10 +1,11 @@
 package io.redpoll.node;
 
+import io.netty.handler.ssl.SslContext;
 import io.redpoll.node.config.MetricsConfig;
 import io.redpoll.node.introspection.MetricsPage;
+import io.redpoll.proto.http.HttpListener;
 import io.redpoll.proto.http.HttpPort;
 import java.io.IOException;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /// The HTTP port of a node for Prometheus, Kubernetes and load balancers: `/metrics` and the health checks.
@@ -16,10 +17,10 @@ final class MonitoringPort implements AutoCloseable {
     ///
     /// @param tls for HTTPS; null for HTTP
     /// @param metrics closed with the port
-    MonitoringPort(MetricsConfig config, @Nullable SSLContext tls, NodeHealth health, MetricsPage metrics)
+    MonitoringPort(MetricsConfig config, @Nullable SslContext tls, NodeHealth health, MetricsPage metrics)
             throws IOException {
         this.metrics = metrics;
-        http = new HttpPort(HttpPort.address(config.bind(), config.port()), tls);
+        http = new HttpPort(HttpListener.address(config.bind(), config.port()), tls);
         http.addCheck("/health/live", "alive", health::dead);
         http.addCheck("/health/ready", "ready", health::notReady);
         http.addCheck("/health/master", "master", health::notMaster);

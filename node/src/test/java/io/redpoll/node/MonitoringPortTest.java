@@ -1,6 +1,7 @@
 package io.redpoll.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
@@ -9,6 +10,7 @@ import io.redpoll.testing.RespClient;
 import io.redpoll.testing.TestAuthority;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -16,6 +18,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +100,30 @@ class MonitoringPortTest {
                     .POST(HttpRequest.BodyPublishers.ofString("x"))
                     .build();
             assertEquals(405, client.send(post, BodyHandlers.ofString()).statusCode());
+        }
+    }
+
+    @Test
+    void endlessHeaderIsRefused() throws Exception {
+        try (var _ = TestServers.start("--metrics-port", "" + port);
+                var peer = new RespClient(port)) {
+            peer.sendRaw(("GET /health/live HTTP/1.1\r\nX: " + "x".repeat(20_000)).getBytes(StandardCharsets.UTF_8));
+            assertFalse(peer.isSilent(5_000), "the node waits for more");
+        }
+    }
+
+    @Test
+    void healthIsAnsweredWhileOthersHoldConnectionsOpen() throws Exception {
+        var held = new ArrayList<Socket>();
+        try (var _ = TestServers.start("--metrics-port", "" + port)) {
+            for (int i = 0; i < 2100; i++) {
+                held.add(new Socket(InetAddress.getLoopbackAddress(), port));
+            }
+            assertEquals(200, get("/health/live").statusCode());
+        } finally {
+            for (var socket : held) {
+                socket.close();
+            }
         }
     }
 

@@ -5,6 +5,7 @@ import io.redpoll.node.config.MetricsConfig;
 import io.redpoll.node.introspection.InfoMetrics;
 import io.redpoll.node.introspection.MetricsPage;
 import io.redpoll.node.introspection.Scrape;
+import io.redpoll.proto.http.HttpListener;
 import io.redpoll.proto.http.HttpPort;
 import io.redpoll.proto.net.LoopWatch;
 import io.redpoll.sentinel.resp.SentinelMetrics;
@@ -25,7 +26,7 @@ final class MonitoringPort implements AutoCloseable {
     /// Starts to listen.
     MonitoringPort(MetricsConfig config, LoopWatch loops) throws IOException {
         this.loops = loops;
-        http = new HttpPort(HttpPort.address(config.bind(), config.port()), null);
+        http = new HttpPort(HttpListener.address(config.bind(), config.port()), null);
         http.addCheck(
                 "/health/live",
                 "alive",

@@ -4,30 +4,29 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.http.HttpExchange;
+import io.redpoll.proto.http.HttpListener;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /// The HTTP server of the console: files, login, and the requests of the pages, which [ConsoleApi] answers.
-final class ConsoleServer implements AutoCloseable {
+final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     private static final int REQUEST_BYTES_MAX = 1 << 20;
     private static final int LOGIN_BYTES_MAX = 4 << 10;
-    private static final String CONNECTIONS = "jdk.httpserver.maxConnections";
+
+    /// The request line may contain the name of a key.
+    private static final HttpListener.Limits LIMITS = new HttpListener.Limits(256, 32 << 10, Duration.ofSeconds(20));
+
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
     /// Security headers. They forbid resources from other hosts as well as inline scripts and styles, so data from the
@@ -45,23 +44,11 @@ final class ConsoleServer implements AutoCloseable {
             "Cross-Origin-Resource-Policy",
             "same-origin");
 
-    static {
-        // The JDK's server would otherwise wait forever for an incomplete request.
-        if (System.getProperty("sun.net.httpserver.maxReqTime") == null) {
-            System.setProperty("sun.net.httpserver.maxReqTime", "20");
-        }
-        if (System.getProperty(CONNECTIONS) == null) {
-            System.setProperty(CONNECTIONS, "2000");
-        }
-    }
-
     private final String bind;
     private final List<String> hosts;
     private final ConsoleApi pages;
-    private final HttpServer http;
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final HttpListener http;
     private final StaticFiles files = new StaticFiles();
-    private final String cookie;
 
     /// Starts to listen.
     ///
@@ -75,44 +62,38 @@ final class ConsoleServer implements AutoCloseable {
         this.bind = bind;
         this.hosts = hosts;
         this.pages = pages;
-        http = HttpServer.create(address(bind, port), 0);
-        // Browsers send the cookies of all ports of a host, so consoles of several clusters need different names.
-        cookie = "redpoll-console-" + http.getAddress().getPort();
-        http.setExecutor(threads);
-        http.createContext("/", this::answer);
-        http.start();
-    }
-
-    /// Does not use HttpPort, whose limits would end each stream of events after a minute.
-    private static InetSocketAddress address(String host, int port) {
-        return host.equals("*") ? new InetSocketAddress(port) : new InetSocketAddress(host, port);
+        http = new HttpListener(HttpListener.address(bind, port), null, LIMITS, this);
     }
 
     String url() {
-        var host = http.getAddress().getAddress().isAnyLocalAddress() ? "localhost" : bind;
+        var host = http.localAddress().getAddress().isAnyLocalAddress() ? "localhost" : bind;
         return "http://" + (host.contains(":") ? "[" + host + "]" : host) + ":"
-                + http.getAddress().getPort() + "/";
+                + http.localAddress().getPort() + "/";
     }
 
-    private void answer(HttpExchange exchange) throws IOException {
-        try (exchange) {
-            HEADERS.forEach(exchange.getResponseHeaders()::set);
-            var path = exchange.getRequestURI().getPath();
-            if (!isOwnHost(exchange)) {
-                send(exchange, 403, error("unknown host name: start the console with --host NAME to allow it"));
-            } else if (path.startsWith("/api/")) {
-                exchange.getResponseHeaders().set("Cache-Control", "no-store");
-                api(exchange, path.substring("/api/".length()));
-            } else {
-                file(exchange, path);
-            }
+    @Override
+    public int bodyBytesMax(HttpExchange exchange) {
+        return pages.sessions().find(cookie(exchange)) == null ? LOGIN_BYTES_MAX : REQUEST_BYTES_MAX;
+    }
+
+    @Override
+    public void answer(HttpExchange exchange) throws IOException {
+        HEADERS.forEach(exchange::setHeader);
+        var path = exchange.path();
+        if (!isOwnHost(exchange)) {
+            send(exchange, 403, error("unknown host name: start the console with --host NAME to allow it"));
+        } else if (path.startsWith("/api/")) {
+            exchange.setHeader("Cache-Control", "no-store");
+            api(exchange, path.substring("/api/".length()));
+        } else {
+            file(exchange, path);
         }
     }
 
     /// Whether the `Host` header names this console. Other names must be refused, because another site could point its
     /// own DNS name at this machine (DNS rebinding).
     private boolean isOwnHost(HttpExchange exchange) {
-        var header = exchange.getRequestHeaders().getFirst("Host");
+        var header = exchange.header("Host");
         var host = header == null ? "" : header.replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
         return host.equals("localhost")
                 || host.equals(bind.toLowerCase(Locale.ROOT))
@@ -127,15 +108,14 @@ final class ConsoleServer implements AutoCloseable {
             send(exchange, 404, error("not found"));
             return;
         }
-        exchange.getResponseHeaders().set("Content-Type", type);
-        exchange.getResponseHeaders().set("Content-Encoding", "gzip");
-        exchange.getResponseHeaders().set("Cache-Control", "no-cache");
-        exchange.sendResponseHeaders(200, content.length);
-        exchange.getResponseBody().write(content);
+        exchange.setHeader("Content-Type", type);
+        exchange.setHeader("Content-Encoding", "gzip");
+        exchange.setHeader("Cache-Control", "no-cache");
+        exchange.send(200, content);
     }
 
     private void api(HttpExchange exchange, String name) throws IOException {
-        boolean isPost = exchange.getRequestMethod().equals("POST");
+        boolean isPost = exchange.method().equals("POST");
         var id = cookie(exchange);
         var session = pages.sessions().find(id);
         try {
@@ -157,14 +137,14 @@ final class ConsoleServer implements AutoCloseable {
             } else if (pages.isStream(name)) {
                 stream(exchange, session, name);
             } else {
-                send(exchange, 200, pages.read(session, name, query(exchange.getRequestURI())));
+                send(exchange, 200, pages.read(session, name, query(exchange)));
             }
         } catch (OperatorException | JsonProcessingException e) {
             send(exchange, 422, error(String.valueOf(e.getMessage())));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            if (exchange.getResponseCode() < 0) {
+            if (!exchange.isAnswered()) {
                 send(exchange, 400, error("the request cannot be answered: " + e));
             }
         }
@@ -178,15 +158,21 @@ final class ConsoleServer implements AutoCloseable {
                         body.path("user").asText("default"),
                         body.path("password").asText(""));
         pages.sessions().logOut(former);
-        var origin = exchange.getRequestHeaders().getFirst("Origin");
+        var origin = exchange.header("Origin");
         var secure = origin != null && origin.startsWith("https:") ? "; Secure" : "";
-        exchange.getResponseHeaders()
-                .set("Set-Cookie", cookie + "=" + id + "; Path=/; HttpOnly; SameSite=Strict" + secure);
+        exchange.setHeader(
+                "Set-Cookie", cookieName(exchange) + "=" + id + "; Path=/; HttpOnly; SameSite=Strict" + secure);
         send(exchange, 200, Json.object());
     }
 
-    private String cookie(HttpExchange exchange) {
-        for (var header : exchange.getRequestHeaders().getOrDefault("Cookie", List.of())) {
+    /// Browsers send the cookies of all ports of a host, so consoles of several clusters need different names.
+    private static String cookieName(HttpExchange exchange) {
+        return "redpoll-console-" + exchange.localPort();
+    }
+
+    private static String cookie(HttpExchange exchange) {
+        var cookie = cookieName(exchange);
+        for (var header : exchange.headers("Cookie")) {
             for (var pair : header.split("; *", -1)) {
                 if (pair.startsWith(cookie + "=")) {
                     return pair.substring(cookie.length() + 1);
@@ -199,35 +185,32 @@ final class ConsoleServer implements AutoCloseable {
     /// Whether the request comes from a page of this console. The cookie does not prove that, because browsers send
     /// cookies to all ports of a host.
     private static boolean isSameOrigin(HttpExchange exchange) {
-        var site = exchange.getRequestHeaders().getFirst("Sec-Fetch-Site");
+        var site = exchange.header("Sec-Fetch-Site");
         if (site != null && !site.equals("same-origin") && !site.equals("none")) {
             return false;
         }
-        var origin = exchange.getRequestHeaders().getFirst("Origin");
-        return origin == null
-                || origin.replaceFirst("^https?://", "")
-                        .equals(exchange.getRequestHeaders().getFirst("Host"));
+        var origin = exchange.header("Origin");
+        return origin == null || origin.replaceFirst("^https?://", "").equals(exchange.header("Host"));
     }
 
     private static boolean hasToken(HttpExchange exchange, Session session) {
-        var token = exchange.getRequestHeaders().getFirst("X-Token");
+        var token = exchange.header("X-Token");
         return token != null
                 && MessageDigest.isEqual(
                         token.getBytes(StandardCharsets.UTF_8), session.token.getBytes(StandardCharsets.UTF_8));
     }
 
     private static JsonNode body(HttpExchange exchange, int bytesMax) throws IOException {
-        var bytes = exchange.getRequestBody().readNBytes(bytesMax + 1);
-        if (bytes.length > bytesMax) {
+        var bytes = exchange.body();
+        if (bytes == null || bytes.length > bytesMax) {
             throw new OperatorException("the request is larger than " + bytesMax / 1024 + " KiB");
         }
         return bytes.length == 0 ? Json.object() : MAPPER.readTree(bytes);
     }
 
-    private static Map<String, String> query(URI uri) {
+    private static Map<String, String> query(HttpExchange exchange) {
         var query = new HashMap<String, String>();
-        var raw = uri.getRawQuery();
-        for (var pair : (raw == null ? "" : raw).split("&", -1)) {
+        for (var pair : exchange.rawQuery().split("&", -1)) {
             int equals = pair.indexOf('=');
             if (equals > 0) {
                 query.put(pair.substring(0, equals), decoded(pair.substring(equals + 1)));
@@ -242,29 +225,25 @@ final class ConsoleServer implements AutoCloseable {
 
     /// Sends events until the browser closes the connection (server-sent events).
     private void stream(HttpExchange exchange, Session session, String name) throws IOException {
-        exchange.getResponseHeaders().set("Content-Type", "text/event-stream; charset=utf-8");
-        exchange.getResponseHeaders().set("X-Accel-Buffering", "no"); // nginx would collect events
-        exchange.sendResponseHeaders(200, 0);
-        var out = exchange.getResponseBody();
+        exchange.setHeader("Content-Type", "text/event-stream; charset=utf-8");
+        exchange.setHeader("X-Accel-Buffering", "no"); // nginx would collect events
+        exchange.beginStream();
         try {
-            pages.stream(session, name, query(exchange.getRequestURI()), event -> send(out, "message", event));
+            pages.stream(session, name, query(exchange), event -> sendEvent(exchange, "message", event));
         } catch (OperatorException e) {
-            send(out, "failure", error(String.valueOf(e.getMessage())));
+            sendEvent(exchange, "failure", error(String.valueOf(e.getMessage())));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private static void send(OutputStream out, String event, JsonNode data) throws IOException {
-        out.write(("event: " + event + "\ndata: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
-        out.flush();
+    private static void sendEvent(HttpExchange exchange, String event, JsonNode data) throws IOException {
+        exchange.stream(("event: " + event + "\ndata: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    private static void send(HttpExchange exchange, int code, JsonNode json) throws IOException {
-        var body = json.toString().getBytes(StandardCharsets.UTF_8);
-        exchange.getResponseHeaders().set("Content-Type", "application/json; charset=utf-8");
-        exchange.sendResponseHeaders(code, body.length);
-        exchange.getResponseBody().write(body);
+    private static void send(HttpExchange exchange, int code, JsonNode json) {
+        exchange.setHeader("Content-Type", "application/json; charset=utf-8");
+        exchange.send(code, json.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     private static ObjectNode error(@Nullable String text) {
@@ -273,8 +252,7 @@ final class ConsoleServer implements AutoCloseable {
 
     @Override
     public void close() {
-        http.stop(0);
-        threads.shutdownNow();
+        http.close();
         pages.sessions().close();
     }
 }

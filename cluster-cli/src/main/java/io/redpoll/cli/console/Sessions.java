@@ -18,6 +18,10 @@ final class Sessions implements AutoCloseable {
     private static final int COUNT_MAX = 100;
 
     private static final int LOGINS_MAX = 4;
+
+    /// Each waiting login holds one of the console's connections.
+    private static final int WAITING_LOGINS_MAX = 32;
+
     private static final long LOGIN_WAIT_SECONDS = 5;
     private static final int SECRET_BYTES = 32;
     private static final Duration AFTER_WRONG_PASSWORD = Duration.ofSeconds(1);
@@ -75,7 +79,7 @@ final class Sessions implements AutoCloseable {
     ///
     /// @throws OperatorException if the cluster refuses
     String logIn(String user, String password) throws InterruptedException {
-        if (!logins.tryAcquire(LOGIN_WAIT_SECONDS, TimeUnit.SECONDS)) {
+        if (logins.getQueueLength() >= WAITING_LOGINS_MAX || !logins.tryAcquire(LOGIN_WAIT_SECONDS, TimeUnit.SECONDS)) {
             throw new OperatorException("too many logins at the same time: try again");
         }
         try {

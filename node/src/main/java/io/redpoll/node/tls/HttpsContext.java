@@ -1,28 +1,26 @@
 package io.redpoll.node.tls;
 
-import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.redpoll.node.config.TlsConfig;
 import java.io.IOException;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
-/// TLS for the JDK's HTTP server, with the certificate that clients of `tls-port` see. It is read once.
+/// TLS for the metrics port, with the certificate that clients of `tls-port` see. It is read once.
 public final class HttpsContext {
     private HttpsContext() {}
 
     /// Reads the certificate and its key.
     ///
     /// @throws IOException with the directive and the reason
-    public static SSLContext of(TlsConfig config) throws IOException {
+    public static SslContext of(TlsConfig config) throws IOException {
         try {
             var server = TlsFiles.identity(config);
-            var context = SslContextBuilder.forServer(server.key(), server.chain())
+            return SslContextBuilder.forServer(server.key(), server.chain())
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
                     .build();
-            return ((JdkSslContext) context).context();
         } catch (TlsException | SSLException e) {
             throw new IOException("metrics-tls: " + e.getMessage(), e);
         }

@@ -1,65 +1,40 @@
 package io.redpoll.proto.http;
 
-import com.sun.net.httpserver.BasicAuthenticator;
-import com.sun.net.httpserver.HttpContext;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// An HTTP port with a few pages of text. It uses virtual threads, so a slow client does not block others.
+/// An HTTP port with a few pages of text, and health checks that are answered however busy the pages are.
 public final class HttpPort implements AutoCloseable {
     private static final String TEXT = "text/plain; charset=utf-8";
+    private static final String BASIC = "Basic ";
+    private static final HttpListener.Limits LIMITS = new HttpListener.Limits(128, 4 << 10, Duration.ofSeconds(10));
 
-    static {
-        // Without these limits, the JDK's server would wait for ever for an incomplete request, and accept any number
-        // of connections.
-        setDefault("sun.net.httpserver.maxReqTime", "20");
-        setDefault("sun.net.httpserver.maxRspTime", "60");
-        setDefault("jdk.httpserver.maxConnections", "2000");
-    }
+    /// How many requests may wait for a page. The other connections stay available for health checks.
+    private static final int PAGE_REQUESTS_MAX = 16;
 
-    private final HttpServer http;
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final List<String> paths = new CopyOnWriteArrayList<>();
+    private final Map<String, Consumer<HttpExchange>> paths = new ConcurrentSkipListMap<>();
+    private final Semaphore pageRequests = new Semaphore(PAGE_REQUESTS_MAX);
+    private final Object pageLock = new Object();
+    private final HttpListener listener;
 
     /// Starts to listen. Until a path is [added][#add], it returns 404.
     ///
     /// @param tls for HTTPS; null for HTTP
     /// @throws java.net.BindException if the port is taken, or the address belongs to another machine
-    public HttpPort(InetSocketAddress address, @Nullable SSLContext tls) throws IOException {
-        http = tls == null ? HttpServer.create(address, 0) : encrypted(address, tls);
-        http.setExecutor(threads);
-        http.start();
-    }
-
-    /// Converts the value of a directive: a single address, or `*` for all, including those of IPv6.
-    public static InetSocketAddress address(String host, int port) {
-        return host.equals("*") ? new InetSocketAddress(port) : new InetSocketAddress(host, port);
-    }
-
-    private static void setDefault(String property, String value) {
-        if (System.getProperty(property) == null) {
-            System.setProperty(property, value);
-        }
-    }
-
-    private static HttpServer encrypted(InetSocketAddress address, SSLContext tls) throws IOException {
-        var server = HttpsServer.create(address, 0);
-        server.setHttpsConfigurator(new HttpsConfigurator(tls));
-        return server;
+    public HttpPort(InetSocketAddress address, @Nullable SslContext tls) throws IOException {
+        listener = new HttpListener(address, tls, LIMITS, this::route);
     }
 
     /// A text and its MIME type.
@@ -87,15 +62,42 @@ public final class HttpPort implements AutoCloseable {
         }
     }
 
-    /// Adds a page.
+    /// Adds a page. One page is created at a time.
     public void add(String path, Login login, Pages pages) {
-        var context = at(path, exchange -> {
-            var accept = exchange.getRequestHeaders().getFirst("Accept");
-            answer(exchange, 200, pages.page(accept == null ? "" : accept));
+        paths.put(path, exchange -> {
+            if (!isLoggedIn(exchange, login)) {
+                exchange.setHeader("WWW-Authenticate", BASIC + "realm=\"metrics\"");
+                answer(exchange, 401, new Page(TEXT, "a user and a password are needed\n"));
+            } else if (pageRequests.tryAcquire()) {
+                try {
+                    answer(exchange, 200, create(pages, exchange.header("Accept")));
+                } finally {
+                    pageRequests.release();
+                }
+            } else {
+                answer(exchange, 503, new Page(TEXT, "too many requests at the same time\n"));
+            }
         });
-        if (!login.password().isEmpty()) {
-            context.setAuthenticator(new Authenticator(login));
+    }
+
+    private Page create(Pages pages, @Nullable String accept) {
+        synchronized (pageLock) {
+            return pages.page(accept == null ? "" : accept);
         }
+    }
+
+    private static boolean isLoggedIn(HttpExchange exchange, Login login) {
+        if (login.password().isEmpty()) {
+            return true;
+        }
+        var given = exchange.header("Authorization");
+        if (given == null || !given.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+            return false;
+        }
+        var expected = (login.user() + ":" + login.password()).getBytes(StandardCharsets.UTF_8);
+        return MessageDigest.isEqual(
+                given.substring(BASIC.length()).getBytes(StandardCharsets.UTF_8),
+                Base64.getEncoder().encode(expected));
     }
 
     /// Adds a health check. It returns status 200 on success, otherwise 503 with one reason per line.
@@ -103,62 +105,31 @@ public final class HttpPort implements AutoCloseable {
     /// @param good the response text on success
     /// @param obstacles returns the reasons for a failure, as sentences; an empty list means success
     public void addCheck(String path, String good, Supplier<List<String>> obstacles) {
-        at(path, exchange -> {
+        paths.put(path, exchange -> {
             var found = obstacles.get();
             var text = found.isEmpty() ? good : String.join("\n", found);
             answer(exchange, found.isEmpty() ? 200 : 503, new Page(TEXT, text + "\n"));
         });
     }
 
-    /// Adds a handler for exactly this path. The JDK's server would also use it for longer paths with this prefix.
-    private HttpContext at(String path, HttpHandler handler) {
-        paths.add(path);
-        return http.createContext(path, exchange -> {
-            try (exchange) {
-                if (!exchange.getRequestURI().getPath().equals(path)) {
-                    answer(exchange, 404, new Page(TEXT, "there are " + String.join(", ", paths) + "\n"));
-                } else if (!exchange.getRequestMethod().equals("GET")
-                        && !exchange.getRequestMethod().equals("HEAD")) {
-                    answer(exchange, 405, new Page(TEXT, "only GET and HEAD\n"));
-                } else {
-                    handler.handle(exchange);
-                }
-            }
-        });
-    }
-
-    private static void answer(HttpExchange exchange, int code, Page page) throws IOException {
-        var body = page.text().getBytes(StandardCharsets.UTF_8);
-        exchange.getResponseHeaders().set("Content-Type", page.type());
-        if (exchange.getRequestMethod().equals("HEAD")) {
-            exchange.sendResponseHeaders(code, -1);
+    private void route(HttpExchange exchange) {
+        var handler = paths.get(exchange.path());
+        if (handler == null) {
+            answer(exchange, 404, new Page(TEXT, "there are " + String.join(", ", paths.keySet()) + "\n"));
+        } else if (!exchange.method().equals("GET") && !exchange.method().equals("HEAD")) {
+            answer(exchange, 405, new Page(TEXT, "only GET and HEAD\n"));
         } else {
-            exchange.sendResponseHeaders(code, body.length);
-            exchange.getResponseBody().write(body);
+            handler.accept(exchange);
         }
     }
 
-    private static final class Authenticator extends BasicAuthenticator {
-        private final Login login;
-
-        Authenticator(Login login) {
-            super("metrics");
-            this.login = login;
-        }
-
-        @Override
-        public boolean checkCredentials(String user, String password) {
-            return MessageDigest.isEqual(bytes(user, password), bytes(login.user(), login.password()));
-        }
-
-        private static byte[] bytes(String user, String password) {
-            return (user + ":" + password).getBytes(StandardCharsets.UTF_8);
-        }
+    private static void answer(HttpExchange exchange, int code, Page page) {
+        exchange.setHeader("Content-Type", page.type());
+        exchange.send(code, page.text().getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public void close() {
-        http.stop(0);
-        threads.shutdownNow();
+        listener.close();
     }
 }

@@ -1,4 +1,4 @@
-/// The HTTP port of nodes and sentinels: pages for monitoring, and health checks.
+/// An HTTP server with limits, and on top of it the port of nodes and sentinels for monitoring and health checks.
 @NullMarked
 package io.redpoll.proto.http;
 

@@ -1,0 +1,136 @@
+package io.redpoll.proto.http;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// An HTTP server whose memory and threads are bounded, whatever its peers send. A connection carries one request.
+///
+/// An event loop of its own reads each request completely, and only then a virtual thread answers it. If there are too
+/// many connections, a new one replaces one that is waiting for its peer, so that holding connections open locks nobody
+/// out. The JDK's server would refuse the new one instead.
+public final class HttpListener implements AutoCloseable {
+    /// Answers requests.
+    public interface Handler {
+        /// Called on a virtual thread. Until it returns, the connection cannot be replaced, so it must not wait for
+        /// long on behalf of an unlimited number of peers that have not logged in.
+        void answer(HttpExchange exchange) throws IOException;
+
+        /// The limit for the body of a request whose headers have arrived. Called on the event loop.
+        default int bodyBytesMax(HttpExchange exchange) {
+            return 0;
+        }
+    }
+
+    /// @param timeout how long a peer may take to send its request, and to receive an answer or a part of a stream
+    public record Limits(int connectionsMax, int requestLineBytesMax, Duration timeout) {}
+
+    private final Limits limits;
+    private final EventLoopGroup loop =
+            new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Channel listening;
+
+    /// Oldest first. Used only by the event loop.
+    private final Set<HttpConnection> connections = new LinkedHashSet<>();
+
+    /// Starts to listen.
+    ///
+    /// @param tls for HTTPS; null for HTTP
+    /// @throws java.net.BindException if the port is taken, or the address belongs to another machine
+    public HttpListener(InetSocketAddress address, @Nullable SslContext tls, Limits limits, Handler handler)
+            throws IOException {
+        this.limits = limits;
+        var bound = new ServerBootstrap()
+                .group(loop)
+                .channel(NioServerSocketChannel.class)
+                // Heap buffers: with a pool of direct ones, each connection would get its own copy of a large answer.
+                .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false))
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+                .childHandler(new ChannelInitializer<SocketChannel>() {
+                    @Override
+                    protected void initChannel(SocketChannel channel) {
+                        admit(channel, tls, handler);
+                    }
+                })
+                .bind(address)
+                .awaitUninterruptibly();
+        listening = bound.channel();
+        if (!bound.isSuccess()) {
+            close();
+            throw bound.cause() instanceof IOException e
+                    ? e
+                    : new IOException(
+                            address.isUnresolved() ? "Unresolved address" : "" + bound.cause(), bound.cause());
+        }
+    }
+
+    /// Converts the value of a directive: a single address, or `*` for all, including those of IPv6.
+    public static InetSocketAddress address(String host, int port) {
+        return host.equals("*") ? new InetSocketAddress(port) : new InetSocketAddress(host, port);
+    }
+
+    public InetSocketAddress localAddress() {
+        return (InetSocketAddress) listening.localAddress();
+    }
+
+    private void admit(SocketChannel channel, @Nullable SslContext tls, Handler handler) {
+        if (connections.size() >= limits.connectionsMax() && !makeRoom()) {
+            channel.close();
+            return;
+        }
+        if (tls != null) {
+            channel.pipeline().addLast(tls.newHandler(channel.alloc()));
+        }
+        var connection = new HttpConnection(channel, limits, handler, threads, connections::remove);
+        connections.add(connection);
+        connection.start();
+    }
+
+    /// Closes the oldest waiting connection of the address that has the most of them.
+    ///
+    /// @return false if all connections are being answered
+    private boolean makeRoom() {
+        var waiting = connections.stream().filter(HttpConnection::isWaiting).toList();
+        var counts = new HashMap<InetAddress, Integer>();
+        int most = 0;
+        for (var connection : waiting) {
+            most = Math.max(most, counts.merge(connection.peer(), 1, Integer::sum));
+        }
+        for (var connection : waiting) {
+            if (counts.getOrDefault(connection.peer(), 0) == most) {
+                connections.remove(connection);
+                connection.abort();
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Closes the port and all connections, and interrupts the threads that answer.
+    @Override
+    public void close() {
+        loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
+        threads.shutdownNow();
+    }
+}
