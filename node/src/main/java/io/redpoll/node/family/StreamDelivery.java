@@ -93,7 +93,6 @@ final class StreamDelivery {
     void replyClaimed(IdleEntries idle, long count, boolean noAck) {
         createConsumer();
         var reader = consumer();
-        reader.active(nowMs);
         var reply = call.reply();
         int mark = reply.size();
         int claimed = 0;
@@ -103,6 +102,7 @@ final class StreamDelivery {
             replyWithDelivery(entry, nowMs - pending.deliveredMs(), pending.count());
             var id = pending.id();
             stream.groups().deliver(group, reader, id.ms(), id.seq(), nowMs, pending.count() + 1);
+            reader.active(nowMs);
             journalClaim(id, nowMs, pending.count() + 1);
             claimed++;
         }
@@ -129,7 +129,9 @@ final class StreamDelivery {
     /// Adds the entries that the group has not received yet to the reply, and returns their number.
     private int addNew(long count, boolean noAck, boolean showsDelivery) {
         var reader = consumer();
-        reader.active(nowMs);
+        if (!noAck) {
+            reader.active(nowMs);
+        }
         var from = group.last().next();
         int shown = 0;
         var entries = stream.entries(from, StreamId.MAX);
@@ -192,9 +194,6 @@ final class StreamDelivery {
             shown++;
         }
         reply.arrayFrom(mark, shown);
-        if (shown > 0) {
-            reader.active(nowMs);
-        }
         end();
     }
 

@@ -295,18 +295,19 @@ public final class StreamReadCommands implements Family {
             call.expect(StreamDelivery.STEPS_TO_DELIVER * entries + searched / PENDING_IN_A_STEP);
         }
 
-        /// Tries again after a key was changed.
+        /// Tries again after a key was changed. The call may name that key several times, with different ids.
         boolean retry(Call call, Slice key) {
-            int stream = 0;
-            while (!call.at(firstKey + stream).sameAs(key)) {
-                stream++;
-            }
             int mark = call.reply().size();
-            if (!reply(call, stream)) {
-                return false;
+            int found = 0;
+            for (int i = 0; i < streams; i++) {
+                if (call.at(firstKey + i).sameAs(key) && reply(call, i)) {
+                    found++;
+                }
             }
-            end(call, mark, 1);
-            return true;
+            if (found > 0) {
+                end(call, mark, found);
+            }
+            return found > 0;
         }
 
         /// Replies with the key and the entries of a stream; returns false, without a reply, if there are none.

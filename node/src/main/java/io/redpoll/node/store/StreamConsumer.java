@@ -8,7 +8,7 @@ import io.redpoll.proto.bytes.Slice;
 ///
 /// ```
 /// 8   long  when it was last seen, in milliseconds since 1970
-/// 16  long  when it last got an entry; −1 if it never did
+/// 16  long  when an entry last became pending for it; −1 if none ever did
 /// 24  long  its pending entries: the root of a [CountedTree] from ids to records of [PendingEntries]
 /// ```
 public final class StreamConsumer {
@@ -47,7 +47,7 @@ public final class StreamConsumer {
         return Memory.getLong(block + SEEN);
     }
 
-    /// When it last got an entry; −1 if it never did.
+    /// When an entry last became pending for it; −1 if none ever did.
     public long activeMs() {
         return Memory.getLong(block + ACTIVE);
     }

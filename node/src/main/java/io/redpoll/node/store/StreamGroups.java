@@ -25,7 +25,7 @@ public final class StreamGroups {
 
     /// Adds a new group.
     public void create(Slice name, StreamId last, long read) {
-        long group = StreamGroup.create(cache, name, last, read);
+        long group = StreamGroup.create(cache, name, last, limited(read));
         long root = streams.root();
         StreamRoot.setGroups(root, NamedBlocks.add(cache, StreamRoot.groups(root), group, name));
         streams.noteChange();
@@ -40,8 +40,22 @@ public final class StreamGroups {
 
     /// Sets the id of the last entry that a group has read, and how many entries it has read so far.
     public void set(StreamGroup group, StreamId last, long read) {
-        StreamGroup.set(group.block(), last.ms(), last.seq(), read);
+        StreamGroup.set(group.block(), last.ms(), last.seq(), limited(read));
         streams.noteChange();
+    }
+
+    /// Lowers each group's count of entries read to the stream's count of entries added.
+    void limitReads() {
+        long list = StreamRoot.groups(streams.root());
+        for (int i = 0; i < NamedBlocks.count(list); i++) {
+            any.point(NamedBlocks.at(list, i));
+            set(any, any.last(), any.read());
+        }
+    }
+
+    /// A group cannot have read more entries than were added: its lag would be negative.
+    private long limited(long read) {
+        return Math.min(read, StreamRoot.added(streams.root()));
     }
 
     /// Advances a group to an entry that it has just read, and updates its count of entries read. The id must be
@@ -49,11 +63,9 @@ public final class StreamGroups {
     public void advance(StreamGroup group, long ms, long seq) {
         var content = streams.content();
         var id = new StreamId(ms, seq);
-        long read = group.read() != StreamGroup.UNKNOWN && !content.hasDeletedBehind(id)
-                ? group.read() + 1
-                : content.readUpTo(id);
-        StreamGroup.set(group.block(), ms, seq, read);
-        streams.noteChange();
+        var last = group.last();
+        boolean skipsNothing = !last.isBefore(content.first()) && !content.hasDeletedBehind(last);
+        set(group, id, group.read() != StreamGroup.UNKNOWN && skipsNothing ? group.read() + 1 : content.readUpTo(id));
     }
 
     /// Adds a new consumer.

@@ -464,6 +464,7 @@ public final class Streams {
         StreamRoot.setId(root(), StreamRoot.LAST, last.ms(), last.seq());
         StreamRoot.setAdded(root(), added);
         StreamRoot.setId(root(), StreamRoot.DELETED, deleted.ms(), deleted.seq());
+        groups.limitReads();
     }
 
     /// Completes the changes of the current stream: reports them as one event. Does nothing if nothing was changed.

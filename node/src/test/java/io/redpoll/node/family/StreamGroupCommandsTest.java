@@ -546,4 +546,58 @@ class StreamGroupCommandsTest {
                 < $nil
                 """);
     }
+
+    @Test
+    void entriesThatWereTrimmedUnreadDoNotStayInTheLag() {
+        transcriptOfOurs("""
+                > XADD x 1-0 a b
+                < $1-0
+                > XADD x 2-0 a b
+                < $2-0
+                > XADD x 3-0 a b
+                < $3-0
+                > XGROUP CREATE x g 0
+                < +OK
+                > XREADGROUP GROUP g c COUNT 1 STREAMS x >
+                < …1-0…
+                > XTRIM x MAXLEN 1
+                < :2
+                > XREADGROUP GROUP g c STREAMS x >
+                < …3-0…
+                > XINFO GROUPS x
+                < …entries-read…:3, $lag…:0…
+                """);
+    }
+
+    @Test
+    void groupNeverHasReadMoreEntriesThanWereAdded() {
+        transcriptOfOurs("""
+                > XADD x 1-0 a b
+                < $1-0
+                > XSETID x 1-0 ENTRIESADDED 2
+                < +OK
+                > XGROUP CREATE x g 1-0 ENTRIESREAD 5
+                < +OK
+                > XINFO GROUPS x
+                < …entries-read…:2, $lag…:0…
+                > XSETID x 1-0 ENTRIESADDED 1
+                < +OK
+                > XINFO GROUPS x
+                < …entries-read…:1, $lag…:0…
+                """);
+    }
+
+    @Test
+    void consumerIsActiveOnlyWhenAnEntryBecomesPending() {
+        transcriptOfOurs("""
+                > XADD x 1-0 a b
+                < $1-0
+                > XGROUP CREATE x g 0
+                < +OK
+                > XREADGROUP GROUP g c NOACK STREAMS x >
+                < …1-0…
+                > XINFO CONSUMERS x g
+                < …inactive…:-1…
+                """);
+    }
 }

@@ -275,4 +275,15 @@ class StreamReadCommandsTest {
                 < -ERR Invalid arguments specified for command
                 """);
     }
+
+    @Test
+    void blockedReadUsesEveryIdOfAStreamThatItNamesTwice() {
+        transcriptOfOurs("""
+                a> XREAD BLOCK 0 STREAMS x x 9-0 0
+                blocked 1
+                > XADD x 1-0 a b
+                < $1-0
+                a< …1-0…
+                """);
+    }
 }
