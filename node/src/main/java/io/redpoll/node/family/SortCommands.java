@@ -315,7 +315,7 @@ public final class SortCommands implements Family {
                 call.keys().delete(target);
                 return;
             }
-            call.keys().makeRoom(target);
+            call.keys().overwrite(target, Type.LIST);
             var list = call.lists();
             list.claim(target);
             for (int i = 0; i < values.count(); i++) {

@@ -41,6 +41,7 @@ public final class Access {
     private boolean watching;
     private boolean touching = true;
     private boolean reading;
+    private boolean replacing;
     private boolean reaping;
     private boolean holdsAllLocks;
     private long nowMs;
@@ -83,6 +84,7 @@ public final class Access {
         changes = 0;
         hits = 0;
         misses = 0;
+        replacing = false;
         if (database != table.database().number) {
             table.choose(keyspace.database(database));
         }
@@ -437,6 +439,19 @@ public final class Access {
         if (watching) {
             listener.told(table.database().number, key, event);
         }
+    }
+
+    /// Reports a new record as a new key, unless it follows [#replacing()].
+    void created(Slice key) {
+        if (!replacing) {
+            tell(key, Event.NEW);
+        }
+        replacing = false;
+    }
+
+    /// Notes that the next record takes the place of one that the command has just removed, so its key is not new.
+    void replacing() {
+        replacing = true;
     }
 
     /// Reports that the found record will get another value. Called by the method that changes the value. For a new

@@ -178,7 +178,7 @@ final class KeyTable {
             database.volatiles[slot]++;
             expectExpiry(expiresAtMs);
         }
-        access.tell(key, Event.NEW);
+        access.created(key);
         return record;
     }
 

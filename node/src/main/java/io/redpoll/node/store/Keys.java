@@ -144,6 +144,18 @@ public final class Keys {
         }
     }
 
+    /// Like [#makeRoom(Slice)], but the key is reported as overwritten, and then not as new.
+    ///
+    /// @param type the type of the value that follows
+    public void overwrite(Slice key, int type) {
+        long record = access.claim(key);
+        if (record != 0) {
+            access.overwriting(key, record, type);
+            access.replacing();
+            table.remove();
+        }
+    }
+
     /// Removes the expiry time of a key; returns whether it had one.
     public boolean persist(Slice key) {
         long record = access.claim(key);

@@ -343,6 +343,7 @@ public final class Lists {
         long atHead = last < first ? count : first;
         long atTail = last < first ? 0 : count - 1 - last;
         if (atHead == 0 && atTail == 0) {
+            changes++; // as in Redis, LTRIM has its event even if it removes nothing
             return;
         }
         removed();

@@ -70,6 +70,7 @@ public final class SetBuilder implements AutoCloseable {
         int use = before == 0 ? access.clock() : KeyRecord.clock(before);
         if (before != 0 && count > 0) {
             access.overwriting(key, before, Type.SET);
+            access.replacing();
         }
         if (before != 0) {
             table.remove();

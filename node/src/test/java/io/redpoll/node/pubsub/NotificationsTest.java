@@ -35,6 +35,44 @@ class NotificationsTest {
     }
 
     @Test
+    void ltrimHasItsEventEvenIfItRemovesNothing() {
+        transcript("""
+                > RPUSH l a
+                < :1
+                > CONFIG SET notify-keyspace-events El
+                < +OK
+                s> PSUBSCRIBE *
+                s< [$psubscribe, $*, :1]
+                > LTRIM l 0 -1
+                < +OK
+                s< [$pmessage, $*, $__keyevent@0__:ltrim, $l]
+                > CONFIG SET notify-keyspace-events ""
+                < +OK
+                """);
+    }
+
+    @Test
+    void keyThatAStoredResultOverwritesIsNotNew() {
+        transcript("""
+                > SADD a 1
+                < :1
+                > CONFIG SET notify-keyspace-events En
+                < +OK
+                s> PSUBSCRIBE *
+                s< [$psubscribe, $*, :1]
+                > SUNIONSTORE a a
+                < :1
+                > SORT a STORE a
+                < :1
+                > SORT a STORE b
+                < :1
+                s< [$pmessage, $*, $__keyevent@0__:new, $b]
+                > CONFIG SET notify-keyspace-events ""
+                < +OK
+                """);
+    }
+
+    @Test
     void everyChangeOfAStringHasItsName() {
         transcript("""
                 > CONFIG SET notify-keyspace-events EA
