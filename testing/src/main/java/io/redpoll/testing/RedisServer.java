@@ -26,8 +26,8 @@ public final class RedisServer implements AutoCloseable {
     /// Like [#RedisServer(Path, String...)], with another program.
     ///
     /// @param program name or path of a server that takes Redis's directives
-    public static RedisServer of(String program, Path directory) throws IOException {
-        return new RedisServer(program, directory);
+    public static RedisServer of(String program, Path directory, String... directives) throws IOException {
+        return new RedisServer(program, directory, directives);
     }
 
     private RedisServer(String program, Path directory, String... directives) throws IOException {
@@ -56,12 +56,6 @@ public final class RedisServer implements AutoCloseable {
 
     public int port() {
         return port;
-    }
-
-    /// Whether the process has ended by itself. Waits for a few seconds, in which a server may write its crash report.
-    public boolean hasCrashed() {
-        awaitEnd(10_000);
-        return !process.isAlive();
     }
 
     private boolean answers() {

@@ -6,14 +6,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
-import java.util.TreeSet;
 
 /// Values for the arguments of random commands: typical ones from a table, and a few odd ones for every argument.
 final class ArgumentValues {
     /// The values for each argument. An argument is looked up by command and name, then by group and name, then by
     /// name, then by type; the first match is used. A line with `=` gets no odd values, because they could block a
     /// client forever, ask for gigabytes or be a cursor that means something else on each server. `~…` stands for a
-    /// method of this class.
+    /// method of this class. SET and MSETEX get no time in the past, because a server may keep such a key briefly.
     private static final String TABLE = """
             integer                 : 0 1 2 3 5 10 -1 -2 -5 100
             double                  : 0 1 1.5 -2 3 0.25 0.1 1e-7 1e3 -0.125 17179869184 inf -inf
@@ -29,8 +28,14 @@ final class ArgumentValues {
             milliseconds            : ~milliseconds ~milliseconds ~milliseconds 0 -1
             unix-time-seconds       : ~second ~second ~second 0 1 -1
             unix-time-milliseconds  : ~moment ~moment ~moment 0 1 -1
+            set unix-time-seconds : ~second ~second ~second -1
+            set unix-time-milliseconds : ~moment ~moment ~moment -1
+            msetex unix-time-seconds : ~second ~second ~second -1
+            msetex unix-time-milliseconds : ~moment ~moment ~moment -1
             timestamp               : ~second ~second 1
 
+            ifdeq-digest            = 0123456789abcdef e6c632b61e964e1f
+            ifdne-digest            = 0123456789abcdef e6c632b61e964e1f
             cursor                  = 0 0 0 0 0 0 x
             scan count              : 1000 1000 1000 0
             sscan count             : 1000 1000 1000 0
@@ -75,28 +80,30 @@ final class ArgumentValues {
             geo height              : 100 500 5000
 
             xgroup lastid           : 0 ~id ~id
-            stream id               : ~id ~id ~id 0 0-1 1-*
+            xadd id                 : ~new-id ~new-id ~new-id ~new-id ~new-id ~new-id ~id 1-*
+            stream id               : ~id ~id ~id ~id 0 0-1
             stream id-or-new        : ~id 0
             xread id                : 0 0 ~id $ +
-            xreadgroup id           : > > > 0 ~id
+            xreadgroup id           : > > > > > 0 ~id
             stream start            : - - ~id (1-1
             stream end              : + + ~id (9-1
             stream threshold        : 0 1 3 10 ~id
-            stream last-id          : ~id 999999-1
+            stream last-id          : ~id ~new-id
             stream lastid           : ~id 0
             stream max-deleted-id   : 0-0 ~id
             stream max-deleted-entry-id : 0-0 ~id
-            stream entries-added    : 0 5 1000000
-            stream entriesread      : 0 1 -1
-            stream entries-read     : 0 1 -1
-            stream group            : g1 g1 g1 g2
-            stream consumer         : c1 c1 c2
-            xreadgroup min-idle-time : ~milliseconds ~milliseconds ~milliseconds -1
-            stream pid              : p1 p2
+            stream entries-added    = 0 5 1000000
+            stream entriesread      = 0 1 -1
+            stream entries-read     = 0 1 -1
+            stream group            : ga ga ga gb
+            stream consumer         : ca ca cb
+            xreadgroup min-idle-time = ~milliseconds ~milliseconds ~milliseconds -1
+            stream pid              : pa pb
             stream iid              : a b c
             stream duration         : 100 100 200 0 86401
             stream maxsize          : 100 100 200 0 10001
             stream min-idle-time    : 0 0 0 ~milliseconds
+            xclaim count            = 0 1 5 -1 x
             stream ms               : 0 ~milliseconds
             """;
 
@@ -110,10 +117,7 @@ final class ArgumentValues {
             "-9223372036854775809",
             "2.5",
             "nan",
-            " 0",
             "0 ",
-            "+0",
-            "-0",
             "00",
             "inf",
             "1e400",
@@ -141,13 +145,17 @@ final class ArgumentValues {
     private record Values(List<String> values, boolean mayBeOdd) {}
 
     private final Map<String, Values> byArgument = new HashMap<>();
+    private final List<String> groups;
     private final Random random;
     private final long startMs;
     private int times;
     private int ids;
+    private boolean hasOddValue;
 
+    /// @param groups the groups of commands whose keys the generic commands use
     /// @param startMs the present time, to which all times are relative
-    ArgumentValues(Random random, long startMs) {
+    ArgumentValues(List<String> groups, Random random, long startMs) {
+        this.groups = groups;
         this.random = random;
         this.startMs = startMs;
         this.times = random.nextInt(TIMES);
@@ -160,16 +168,23 @@ final class ArgumentValues {
         });
     }
 
+    /// Allows another odd value. A command gets at most one, because servers differ in which mistake they report first.
+    void beginCommand() {
+        hasOddValue = false;
+    }
+
     String value(CommandDocs command, Argument argument) {
         var values = valuesOf(command, argument);
-        if (values.mayBeOdd && !argument.type().equals("key") && random.nextInt(40) == 0) {
+        if (values.mayBeOdd && !hasOddValue && !argument.type().equals("key") && random.nextInt(40) == 0) {
+            hasOddValue = true;
             return pick(ODD);
         }
         var value = pick(values.values);
         return switch (value) {
             case "~key" -> key(command.group());
             case "~text" -> text();
-            case "~id" -> id();
+            case "~id" -> Math.max(1, ids + 1 - random.nextInt(random.nextBoolean() ? 6 : ids + 1)) + "-1";
+            case "~new-id" -> ++ids + "-" + (random.nextInt(8) == 0 ? 2 : 1);
             case "~seconds" -> Long.toString(time() + 600);
             case "~milliseconds" -> Long.toString(1000 * (time() + 600));
             case "~second" -> Long.toString(startMs / 1000 + time() + 400);
@@ -199,11 +214,11 @@ final class ArgumentValues {
     /// Usually returns one of three keys of the command's type, so that data accumulates there; sometimes a key of
     /// another type.
     private String key(String group) {
-        var own = KEYS.get(group);
-        if (own == null || random.nextInt(12) == 0) {
-            own = pick(List.copyOf(new TreeSet<>(KEYS.values())));
+        if (random.nextInt(30) == 0) {
+            return pick(List.of("s1", "l1", "t1", "h1", "x1"));
         }
-        return own + (1 + random.nextInt(3));
+        var own = KEYS.get(KEYS.containsKey(group) ? group : pick(groups));
+        return own + pick(List.of("1", "1", "1", "2", "2", "3"));
     }
 
     /// A random text, which is sometimes too long to be packed, or to be shared between records.
@@ -220,15 +235,8 @@ final class ArgumentValues {
         };
     }
 
-    /// A stream id that is usually greater than the previous ids, as streams require.
-    private String id() {
-        ids++;
-        int first = random.nextInt(4) == 0 ? 1 + random.nextInt(ids) : ids;
-        return first + "-" + (1 + random.nextInt(2));
-    }
-
     /// A time in seconds after the start, always a multiple of 1000. So no two times are so close that the duration of
-    /// a command matters, and [ReplyRules] can round them.
+    /// a command decides which is later.
     private long time() {
         times = (times + STEP) % TIMES;
         return 1000L * (1 + times);

@@ -9,7 +9,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// A connection to one of the two servers. Arguments are encoded in Latin-1, like the strings of a [Reply].
+/// A connection to one of the compared servers. Arguments are encoded in Latin-1, like the strings of a [Reply].
 final class Connection implements AutoCloseable {
     private static final int TIMEOUT_MS = 60_000;
 
@@ -24,15 +24,18 @@ final class Connection implements AutoCloseable {
     }
 
     Reply ask(String... words) throws IOException {
-        send(List.of(words));
+        send(List.of(Command.of(words)));
         return read();
     }
 
-    void send(List<String> words) throws IOException {
+    /// Sends commands in one piece.
+    void send(List<Command> commands) throws IOException {
         var out = new ByteArrayOutputStream();
-        out.writeBytes(latin("*" + words.size() + "\r\n"));
-        for (var word : words) {
-            out.writeBytes(latin("$" + word.length() + "\r\n" + word + "\r\n"));
+        for (var command : commands) {
+            out.writeBytes(latin("*" + command.words().size() + "\r\n"));
+            for (var word : command.words()) {
+                out.writeBytes(latin("$" + word.length() + "\r\n" + word + "\r\n"));
+            }
         }
         out.writeTo(socket.getOutputStream());
     }
@@ -45,7 +48,7 @@ final class Connection implements AutoCloseable {
         return Reply.read(in);
     }
 
-    /// Whether unread data has arrived. Used to detect an extra reply after all expected replies were read.
+    /// Whether unread data has arrived.
     boolean hasMore() throws IOException {
         return in.available() > 0;
     }

@@ -1,88 +1,139 @@
 package io.redpoll.node.differential;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.testing.RedisServer;
+import io.redpoll.node.differential.Comparison.Failure;
+import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
-import org.junit.jupiter.api.Test;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/// Compares a node with a real server: the same random commands must have the same replies and leave the same data.
+/// Compares a node with real servers: the same commands must give the same replies and events, serve the same blocked
+/// clients, and leave the same data, also on the node's replica.
 ///
-/// `-Ddifferential.server=PATH` selects a server other than the installed redis-server,
-/// `-Ddifferential.commands=1000000` sends more commands, and `-Ddifferential.seed=7` sends different ones.
-/// `differential.txt` lists the intended differences with their reasons. [ReplyRules] defines which parts of a reply
-/// are compared. If the real server crashes, as Redis 8.6.3 does on some calls of HSETEX, the test restarts it.
+/// `differential.txt` lists the known differences. `-Ddifferential.batches=1000` sets the number of random batches.
+@Tag("slow")
 class RealServerTest {
-    private static final String SERVER = System.getProperty("differential.server", "redis-server");
-    private static final long COMMANDS = Long.getLong("differential.commands", 12_000);
-    private static final long SEED = Long.getLong("differential.seed", 1);
+    private static final int BATCHES =
+            Integer.getInteger("differential.batches", Tier.current().pick(9, 36, 4000));
 
-    /// Limits that are so small that a few elements trigger a change of encoding.
-    private static final List<String> SETTINGS = List.of(
-            "hash-max-listpack-entries 8",
-            "set-max-intset-entries 8",
-            "set-max-listpack-entries 12",
-            "zset-max-listpack-entries 8",
-            "list-max-listpack-size 8");
+    /// The limits are so small that a few elements change the encoding, or fill a chunk of a stream.
+    private static final String[] SETTINGS = {
+        "--save", "",
+        "--databases", Integer.toString(DataReader.DATABASES),
+        "--hash-max-listpack-entries", "8",
+        "--set-max-intset-entries", "8",
+        "--set-max-listpack-entries", "12",
+        "--zset-max-listpack-entries", "8",
+        "--list-max-listpack-size", "8",
+        "--stream-node-max-entries", "4"
+    };
 
-    @Test
-    void repliesAndDataAreThoseOfARealServer(@TempDir Path directory) throws IOException {
-        assumeTrue(RedisServer.isInstalled() || !SERVER.equals("redis-server"), "redis-server is not installed");
-        var differences = new Differences();
-        long seed = SEED * 1_000_000;
-        try (var node = TestServers.start("--save", "")) {
-            while (differences.compared() < COMMANDS) {
-                try (var redis = RedisServer.of(SERVER, directory)) {
-                    configure(redis.port(), node.port());
-                    var name = nameOf(redis.port());
-                    System.out.println("Comparing with " + name + ", -Ddifferential.seed=" + SEED);
-                    try (var comparison = new Comparison(redis.port(), node.port(), name, differences)) {
-                        while (differences.compared() < COMMANDS) {
-                            comparison.batch(seed++);
-                        }
-                    } catch (IOException lost) {
-                        if (!redis.hasCrashed()) {
-                            throw lost;
-                        }
-                        System.out.println("Restarting " + name + ", which has crashed: " + lost.getMessage());
-                    }
+    /// Cases that run with every seed.
+    private static final List<String> CASES = List.of(
+            "INCRBYFLOAT s1 0.1 ; INCRBYFLOAT s1 1e-7 ; HINCRBYFLOAT h1 a 0.1 ; HINCRBYFLOAT h1 a 17179869184",
+            "SETEX s1 1000 a ; PSETEX s2 2000000 a ; SET s3 a EX 3000 ; EXPIRE s1 4000 ; GETEX s2 EX 5000 ; TTL s3",
+            "HSET h1 a 1 b 2 ; HEXPIRE h1 1000 FIELDS 1 a ; HSETEX h1 EX 2000 FIELDS 1 c 3 ; HPERSIST h1 FIELDS 1 a",
+            """
+            blocking BLPOP l1 l2 0
+            blocking BLMOVE l2 l3 LEFT RIGHT 0
+            blocking BRPOP l3 0
+            blocking BLMPOP 0 1 l2 LEFT COUNT 2
+            transaction RPUSH l2 a b & RPUSH l2 c d e
+            """,
+            "blocking BZPOPMIN z1 0 ; blocking BZPOPMAX z1 0 ; ZADD z1 1 a ; ZADD z2 1 a 2 b ; RENAME z2 z1",
+            """
+            XGROUP CREATE x1 ga 0 MKSTREAM
+            blocking XREADGROUP GROUP ga ca BLOCK 0 STREAMS x1 >
+            blocking XREADGROUP GROUP ga cb BLOCK 0 STREAMS x1 >
+            blocking XREAD BLOCK 0 STREAMS x1 $
+            XADD x1 1-1 a 1
+            XADD x1 2-1 a 2
+            XCLAIM x1 ga cb 0 1-1 IDLE 5000000
+            XPENDING x1 ga - + 10
+            XDEL x1 2-1
+            XAUTOCLAIM x1 ga ca 0 -
+            XINFO CONSUMERS x1 ga
+            """);
+
+    /// The first failure of each kind.
+    private final Map<String, String> failures = new LinkedHashMap<>();
+
+    @ParameterizedTest
+    @EnumSource
+    void nodeBehavesLikeARealServer(RealServer server, @TempDir Path directory) throws IOException {
+        // With one event loop, CLIENT LIST does not show a client as blocked after it was served.
+        try (var real = server.start(directory, SETTINGS);
+                var node = TestServers.start(settingsWith("--dialect", server.dialect(), "--io-threads", "1"));
+                var replica = TestServers.start(settingsWith("--replicaof", "127.0.0.1 " + node.port()));
+                var comparison = new Comparison(real.port(), node.port(), replica.port())) {
+            var excuses = Excuse.of(server);
+            for (var steps : CASES) {
+                for (int protocol = 2; protocol <= 3; protocol++) {
+                    comparison
+                            .run(Step.parseAll(steps), excuses, protocol, "E" + server.eventClasses())
+                            .ifPresent(failure -> add(failure, "a fixed case"));
                 }
             }
+            for (var excuse : excuses) {
+                checkIsNeeded(excuse, excuses, comparison, "E" + server.eventClasses());
+            }
+            var documented = CommandDocs.of(real.port());
+            var seeds = new Random(Seed.get());
+            for (int batch = 0; batch < BATCHES; batch++) {
+                var random = new Random(seeds.nextLong());
+                int protocol = 2 + random.nextInt(2);
+                var events = (random.nextBoolean() ? "K" : "E") + server.eventClasses();
+                var subject = Subject.ALL.get(batch % Subject.ALL.size());
+                var origin = "batch " + batch + ", RESP" + protocol;
+                comparison
+                        .run(
+                                RandomSteps.batch(subject, documented, excuses, protocol, random),
+                                excuses,
+                                protocol,
+                                events)
+                        .ifPresent(failure -> add(failure, origin));
+            }
+        } catch (IOException lost) {
+            throw new AssertionError(report(server), lost);
         }
-        assertEquals("", differences.report());
+        assertTrue(failures.isEmpty(), () -> report(server));
     }
 
-    /// Applies the settings to both servers. A setting that the real server does not know is skipped on both.
-    private static void configure(int theirs, int ours) throws IOException {
-        try (var server = new Connection(theirs);
-                var node = new Connection(ours)) {
-            for (var setting : SETTINGS) {
-                var words = setting.split(" ", -1);
-                if (!server.ask("CONFIG", "SET", words[0], words[1]).isError()) {
-                    node.ask("CONFIG", "SET", words[0], words[1]);
-                }
+    private static String[] settingsWith(String... more) {
+        return Stream.concat(Stream.of(SETTINGS), Stream.of(more)).toArray(String[]::new);
+    }
+
+    /// Each example of an excuse must pass with all excuses, and fail without this one.
+    private void checkIsNeeded(Excuse excuse, List<Excuse> all, Comparison comparison, String events)
+            throws IOException {
+        var others = new ArrayList<>(all);
+        others.remove(excuse);
+        for (var example : excuse.examples()) {
+            var steps = Step.parseAll(example);
+            comparison.run(steps, all, 2, events).ifPresent(failure -> add(failure, "the example " + example));
+            if (comparison.run(steps, others, 2, events).isEmpty()) {
+                failures.put(example, "The excuse \"" + excuse.reason() + "\" is not needed for " + example);
             }
         }
     }
 
-    private static String nameOf(int port) throws IOException {
-        try (var server = new Connection(port)) {
-            var info = server.ask("INFO", "server").text();
-            var valkey = valueOf("valkey_version", info);
-            return valkey.isEmpty() ? "redis " + valueOf("redis_version", info) : "valkey " + valkey;
-        }
+    private void add(Failure failure, String origin) {
+        failures.putIfAbsent(failure.kind(), "In " + origin + ": " + failure.description());
     }
 
-    private static String valueOf(String field, String info) {
-        return info.lines()
-                .filter(line -> line.startsWith(field + ":"))
-                .map(line -> line.substring(field.length() + 1))
-                .findFirst()
-                .orElse("");
+    private String report(RealServer server) {
+        return "Differences from " + server.dialect() + ":\n" + String.join("\n", failures.values()) + "\n";
     }
 }

@@ -16,6 +16,12 @@ import java.util.List;
 record Reply(char type, String text, List<Reply> items) {
     static final char NIL = '_';
 
+    /// Not a RESP type: an integer that [ReplyRules] has recognized as a time or a duration in milliseconds.
+    static final char MILLISECONDS = 'm';
+
+    /// Like [#MILLISECONDS], in seconds.
+    static final char SECONDS = 's';
+
     Reply(char type, String text) {
         this(type, text, List.of());
     }

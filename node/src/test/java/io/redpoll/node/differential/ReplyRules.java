@@ -2,189 +2,188 @@ package io.redpoll.node.differential;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
-/// Defines which parts of a reply are compared: everything, except what the rules below leave out.
+/// Removes from a reply what no server promises, such as the order of a set, and marks the numbers that depend on a
+/// clock for [Tolerance]. Everything else is compared exactly.
 final class ReplyRules {
     /// The script's hash in an error message. It is removed, because Valkey does not show it.
     private static final Pattern HASH_OF_SCRIPT = Pattern.compile(" script: [0-9a-f]{40}, on ");
 
-    private static final Pattern DECIMAL = Pattern.compile("-?[0-9]+(\\.[0-9]+)?(e[+-]?[0-9]+)?");
+    private static final Pattern COMPUTES_DECIMALS = Pattern.compile("h?incrbyfloat|geo.*|b?z.*");
+    private static final Pattern ORDERED_GEO = Pattern.compile("(?i).* (asc|desc)( .*)?");
+    private static final Set<String> TIME_FIELDS = Set.of("inactive", "active-time");
 
-    private static final long SECONDS = 1000;
-    private static final long MILLISECONDS = 1000 * SECONDS;
+    /// A node has no radix tree. And each server has its own moments at which it looks at a blocked consumer.
+    private static final Set<String> HIDDEN_FIELDS = Set.of("radix-tree-nodes", "idle", "seen-time");
 
-    /// Commands whose reply order is up to the server, as it also is for COUNT … ANY.
-    private static final List<String> UNORDERED = List.of(
-            "smembers",
-            "sinter",
-            "sunion",
-            "sdiff",
-            "keys",
-            "hkeys",
-            "hvals",
-            "georadius",
-            "georadius_ro",
-            "georadiusbymember",
-            "georadiusbymember_ro",
-            "geosearch");
+    private static final Map<String, String> UNUSED_PRODUCERS = Map.of(
+            "idmp-duration", "100",
+            "idmp-maxsize", "100",
+            "pids-tracked", "0",
+            "iids-tracked", "0",
+            "iids-added", "0",
+            "iids-duplicates", "0");
+    private static final Reply HIDDEN = new Reply('$', "…");
 
-    private static final List<String> RANDOM = List.of("srandmember", "hrandfield", "zrandmember", "randomkey", "spop");
+    private ReplyRules() {}
 
-    private final Map<String, UnaryOperator<Reply>> rules = new HashMap<>();
-    private final long startMs;
+    /// Whether servers may round or write the command's decimal numbers differently.
+    static boolean computesDecimals(Command command) {
+        return COMPUTES_DECIMALS.matcher(command.name()).matches();
+    }
 
-    /// @param startMs the same as for [ArgumentValues]
-    ReplyRules(long startMs) {
-        this.startMs = startMs;
-        UNORDERED.forEach(name -> rules.put(name, ReplyRules::sorted));
-        RANDOM.forEach(name -> rules.put(name, ReplyRules::withoutValues));
-        rules.put("hgetall", ReplyRules::sortedPairs);
-        rules.put("scan", scanned(ReplyRules::sorted));
-        rules.put("sscan", scanned(ReplyRules::sorted));
-        rules.put("hscan", scanned(ReplyRules::sorted));
-        rules.put("zscan", scanned(ReplyRules::sorted));
-        rules.put("ttl", each(SECONDS));
-        rules.put("httl", each(SECONDS));
-        rules.put("pttl", each(MILLISECONDS));
-        rules.put("hpttl", each(MILLISECONDS));
-        rules.put("object|idletime", each(SECONDS));
-        for (var name : List.of("expiretime", "pexpiretime", "hexpiretime", "hpexpiretime", "xinfo|stream")) {
-            rules.put(name, this::moments);
+    static Reply of(Command command, Reply original) {
+        if (original.isError()) {
+            return original.withText(HASH_OF_SCRIPT.matcher(original.text()).replaceFirst(" script: on "));
         }
-        rules.put("xinfo|consumers", reply -> moments(idle(reply)));
-        rules.put("xpending", ReplyRules::pending);
-        rules.put("xreadgroup", ReplyRules::claimed);
-    }
-
-    /// @param command the words that were sent
-    Reply apply(List<String> command, Reply reply) {
-        var name = command.getFirst().toLowerCase(Locale.ROOT);
-        var rule = rules.get(name);
-        if (rule == null && command.size() > 1) {
-            rule = rules.get(name + "|" + command.get(1).toLowerCase(Locale.ROOT));
-        }
-        if (reply.isError()) {
-            return reply.withText(HASH_OF_SCRIPT.matcher(reply.text()).replaceFirst(" script: on "));
-        }
-        return rule == null ? reply : rule.apply(reply);
-    }
-
-    private static Reply sorted(Reply reply) {
-        return reply.withItems(reply.items().stream()
-                .sorted(Comparator.comparing(Reply::toString))
-                .toList());
-    }
-
-    /// Sorts every array in the reply, recursively. Needed for maps that went through Lua, which loses their order.
-    static Reply shuffled(Reply reply) {
-        return sorted(
-                reply.withItems(reply.items().stream().map(ReplyRules::shuffled).toList()));
-    }
-
-    /// Writes all decimal numbers in the same form, so that only their values are compared.
-    static Reply withShortNumbers(Reply reply) {
-        if (reply.hasItems()) {
-            return reply.withItems(
-                    reply.items().stream().map(ReplyRules::withShortNumbers).toList());
-        }
-        return !reply.isNumber() && DECIMAL.matcher(reply.text()).matches()
-                ? reply.withText(Double.toString(Double.parseDouble(reply.text())))
-                : reply;
-    }
-
-    private static Reply sortedPairs(Reply reply) {
-        var pairs = new ArrayList<Reply>();
-        for (int i = 0; i + 1 < reply.items().size(); i += 2) {
-            pairs.add(new Reply('*', "", reply.items().subList(i, i + 2)));
-        }
-        return sorted(reply.withItems(pairs));
-    }
-
-    private static Reply withoutValues(Reply reply) {
-        return reply.hasItems()
-                ? reply.withItems(
-                        reply.items().stream().map(ReplyRules::withoutValues).toList())
-                : reply.type() == Reply.NIL ? reply : reply.withText("…");
-    }
-
-    private static UnaryOperator<Reply> scanned(UnaryOperator<Reply> ordered) {
-        return reply -> reply.items().size() == 2
-                ? reply.withItems(List.of(
-                        reply.items().getFirst(), ordered.apply(reply.items().getLast())))
-                : reply;
-    }
-
-    /// Rounds every number down to a multiple of `unit`; -1 and -2 stay different from 0.
-    private static UnaryOperator<Reply> each(long unit) {
-        return reply -> {
-            if (reply.hasItems()) {
-                return reply.withItems(reply.items().stream().map(each(unit)).toList());
-            }
-            return reply.isNumber() && reply.number() > 0 ? number(reply.number() / unit * unit) : reply;
+        var reply = withSortedMaps(original);
+        return switch (command.name()) {
+            case "smembers", "sinter", "sunion", "sdiff", "keys", "hkeys", "hvals" -> sorted(reply);
+            case "georadius", "georadius_ro", "georadiusbymember", "georadiusbymember_ro", "geosearch" ->
+                ORDERED_GEO.matcher(command.toString()).matches() ? reply : sorted(reply);
+            case "hgetall" -> sortedPairs(reply);
+            case "scan", "sscan", "hscan", "zscan" ->
+                reply.items().size() == 2 ? with(reply, 1, ReplyRules::sorted) : reply;
+            case "srandmember", "hrandfield", "zrandmember", "randomkey", "spop" -> withoutValues(reply);
+            case "ttl", "httl", "expiretime", "hexpiretime", "object|idletime" -> times(reply, Reply.SECONDS);
+            case "pttl", "hpttl", "pexpiretime", "hpexpiretime" -> milliseconds(reply);
+            case "xinfo|stream", "xinfo|consumers", "xpending", "xreadgroup" -> ofStream(reply);
+            default -> reply;
         };
     }
 
-    private static Reply number(long value) {
-        return new Reply(':', Long.toString(value));
+    /// @param key type, expiry time and value, from [DataReader]
+    static Reply ofData(Reply key) {
+        UnaryOperator<Reply> rule = switch (key.items().getFirst().text()) {
+            case "set" -> ReplyRules::sorted;
+            case "hash" -> fields -> sorted(milliseconds(fields));
+            case "stream" -> ReplyRules::ofStream;
+            default -> value -> value;
+        };
+        return with(with(key, 1, ReplyRules::milliseconds), 2, rule);
     }
 
-    /// Replaces each timestamp by its rounded offset from the start time.
-    private Reply moments(Reply reply) {
-        if (reply.hasItems()) {
-            return reply.withItems(reply.items().stream().map(this::moments).toList());
+    /// Hides what a master does not replicate: when a consumer was last active, and the cached count of a HyperLogLog.
+    static Reply replicatedPart(Reply key) {
+        var value = key.items().getLast();
+        if (value.text().startsWith("HYLL") && value.text().length() >= 16) {
+            return with(
+                    key,
+                    2,
+                    _ -> value.withText(
+                            value.text().substring(0, 8) + value.text().substring(16)));
         }
-        if (!reply.isNumber()) {
+        return withFields(key, TIME_FIELDS, _ -> HIDDEN);
+    }
+
+    private static Reply ofStream(Reply reply) {
+        return withDeliveryTimes(withFields(
+                withFields(withoutUnusedProducers(reply), TIME_FIELDS, ReplyRules::milliseconds),
+                HIDDEN_FIELDS,
+                _ -> HIDDEN));
+    }
+
+    /// Redis shows the fields for idempotent producers for every stream, a node only once they were used. So they are
+    /// removed while they have their defaults.
+    private static Reply withoutUnusedProducers(Reply stream) {
+        var items = stream.items();
+        if (!UNUSED_PRODUCERS.entrySet().stream()
+                .allMatch(field -> stream.get(field.getKey()).text().equals(field.getValue()))) {
+            return stream;
+        }
+        var others = new ArrayList<Reply>();
+        for (int i = 0; i < items.size(); i += 2) {
+            if (!UNUSED_PRODUCERS.containsKey(items.get(i).text())) {
+                others.addAll(items.subList(i, i + 2));
+            }
+        }
+        return stream.withItems(others);
+    }
+
+    /// Marks the time of each pending entry: an array that begins with an id and ends with a time and a count.
+    private static Reply withDeliveryTimes(Reply reply) {
+        var items = reply.items();
+        int size = items.size();
+        boolean isPending = (size == 3 || size == 4)
+                && items.getFirst().type() == '$'
+                && items.get(size - 2).isNumber()
+                && items.getLast().isNumber();
+        return isPending
+                ? with(reply, size - 2, ReplyRules::milliseconds)
+                : withEach(reply, ReplyRules::withDeliveryTimes);
+    }
+
+    /// Applies a rule to the numbers that follow one of the names, at any depth.
+    private static Reply withFields(Reply reply, Set<String> names, UnaryOperator<Reply> rule) {
+        if (!reply.hasItems()) {
             return reply;
         }
-        long ms = reply.number() - startMs;
-        long seconds = reply.number() - startMs / 1000;
-        if (Math.abs(ms) < 20_000 * MILLISECONDS) {
-            return reply.withText("start + " + Math.floorDiv(ms, MILLISECONDS) + "000 s");
-        }
-        if (Math.abs(seconds) < 20_000 * SECONDS) {
-            return reply.withText("start + " + Math.floorDiv(seconds, SECONDS) + "000 s");
-        }
-        return reply;
-    }
-
-    private static Reply idle(Reply reply) {
-        var items = new ArrayList<>(reply.items());
-        for (int i = 0; i < items.size(); i++) {
-            boolean isIdle = i > 0
-                    && (items.get(i - 1).text().equals("idle")
-                            || items.get(i - 1).text().equals("inactive"));
-            items.set(i, isIdle ? each(MILLISECONDS).apply(items.get(i)) : idle(items.get(i)));
+        var items = new ArrayList<Reply>();
+        var name = "";
+        for (var item : reply.items()) {
+            items.add(names.contains(name) ? rule.apply(item) : withFields(item, names, rule));
+            name = item.text();
         }
         return reply.withItems(items);
     }
 
-    /// Rounds the idle time of each pending entry, which is the entry's third item.
-    private static Reply pending(Reply reply) {
+    private static Reply milliseconds(Reply reply) {
+        return times(reply, Reply.MILLISECONDS);
+    }
+
+    /// Marks all numbers as times, except for negative ones, which mean that there is no time.
+    private static Reply times(Reply reply, char unit) {
+        return reply.isNumber() && reply.number() >= 0
+                ? new Reply(unit, reply.text())
+                : withEach(reply, item -> times(item, unit));
+    }
+
+    private static Reply withSortedMaps(Reply original) {
+        var reply = withEach(original, ReplyRules::withSortedMaps);
+        return reply.type() == '%' ? sortedPairs(reply) : reply.type() == '~' ? sorted(reply) : reply;
+    }
+
+    private static Reply sorted(Reply reply) {
         return reply.withItems(reply.items().stream()
-                .map(entry -> entry.items().size() == 4 ? rounded(entry, 2) : entry)
+                .sorted(Comparator.comparing(ReplyRules::sortKey))
                 .toList());
     }
 
-    /// Rounds the idle time of each claimed entry, which is the entry's third item, after its fields.
-    private static Reply claimed(Reply reply) {
-        if (reply.items().size() == 4 && reply.items().get(2).isNumber()) {
-            return rounded(reply, 2);
+    /// An array is sorted by its first item, because the others may be numbers that differ a little.
+    private static String sortKey(Reply reply) {
+        return reply.items().isEmpty() ? reply.text() : sortKey(reply.items().getFirst());
+    }
+
+    private static Reply sortedPairs(Reply reply) {
+        var pairs = new ArrayList<Reply>();
+        for (int i = 0; i < reply.items().size(); i += 2) {
+            pairs.add(reply.withItems(
+                    reply.items().subList(i, Math.min(i + 2, reply.items().size()))));
         }
+        return reply.withItems(sorted(reply.withItems(pairs)).items().stream()
+                .flatMap(pair -> pair.items().stream())
+                .toList());
+    }
+
+    private static Reply withoutValues(Reply reply) {
         return reply.hasItems()
-                ? reply.withItems(
-                        reply.items().stream().map(ReplyRules::claimed).toList())
+                ? withEach(reply, ReplyRules::withoutValues)
+                : reply.type() == Reply.NIL ? reply : reply.withText(HIDDEN.text());
+    }
+
+    private static Reply withEach(Reply reply, UnaryOperator<Reply> rule) {
+        return reply.hasItems()
+                ? reply.withItems(reply.items().stream().map(rule).toList())
                 : reply;
     }
 
-    private static Reply rounded(Reply entry, int index) {
-        var items = new ArrayList<>(entry.items());
-        items.set(index, each(MILLISECONDS).apply(items.get(index)));
-        return entry.withItems(items);
+    private static Reply with(Reply reply, int index, UnaryOperator<Reply> rule) {
+        var items = new ArrayList<>(reply.items());
+        items.set(index, rule.apply(items.get(index)));
+        return reply.withItems(items);
     }
 }
