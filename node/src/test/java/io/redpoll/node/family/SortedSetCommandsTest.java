@@ -83,6 +83,22 @@ class SortedSetCommandsTest {
     }
 
     @Test
+    void zaddWithIncrementComparesTheNewScore() {
+        transcript("""
+                > ZADD k 10 high -10 low
+                < :2
+                > ZADD k GT INCR 1 high
+                < $11
+                > ZADD k LT INCR 1 high
+                < $nil
+                > ZADD k GT INCR -1 low
+                < $nil
+                > ZADD k LT INCR -1 low
+                < $-11
+                """);
+    }
+
+    @Test
     void zaddWithIncrement() {
         transcript("""
                 > ZADD k INCR 5 a

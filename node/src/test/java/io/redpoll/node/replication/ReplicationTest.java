@@ -319,6 +319,23 @@ class ReplicationTest {
     }
 
     @Test
+    void anEmptyLeaderOfANewerEpochDoesNotWipeItsFollower() {
+        var a = start("a", portA);
+        var b = start("b", portB);
+        a.call("SET k 1");
+        b.replicaOf(a);
+        nodes.stop(a);
+        var empty = start("a", portA);
+        assertTrue(empty.promise(5, "S").getGranted());
+        assertTrue(empty.lead(5, "S").getLeading());
+        long offers = empty.member.feeds().fullSyncs();
+        TestNode.await(
+                "the follower has decided",
+                () -> empty.member.feeds().fullSyncs() >= offers + 2 || b.keyspace.size(0) == 0);
+        assertEquals("1", b.call("GET k"));
+    }
+
+    @Test
     void nodesWithoutAppendOnlyFilesContinueFromTheirSnapshots() {
         var a = start("a", portA);
         var b = start("b", portB);

@@ -118,6 +118,60 @@ class AclCommandsTest {
     }
 
     @Test
+    void everyChannelOfASubscriptionIsChecked() {
+        transcript("""
+            > ACL SETUSER u reset on nopass +@all resetchannels &{c}mine
+            < +OK
+            b> AUTH u x
+            b< +OK
+            b> SUBSCRIBE {c}mine {c}yours
+            b< -NOPERM …channel…
+            b> PSUBSCRIBE {c}mine {c}yours
+            b< -NOPERM …channel…
+            b> SSUBSCRIBE {c}mine {c}yours
+            b< -NOPERM …channel…
+            > ACL DELUSER u
+            < :1
+            """);
+    }
+
+    @Test
+    void setWithGetNeedsPermissionToRead() {
+        transcript("""
+            > ACL SETUSER u reset on nopass +set %W~k
+            < +OK
+            b> AUTH u x
+            b< +OK
+            b> SET k secret EX 100
+            b< +OK
+            b> SET k other GET
+            b< -NOPERM …key…
+            b> SET k other GET EX 100
+            b< -NOPERM …key…
+            b> SET k other XX GET
+            b< -NOPERM …key…
+            > ACL DELUSER u
+            < :1
+            """);
+    }
+
+    @Test
+    void passwordReplacesNopass() {
+        transcript("""
+            > ACL SETUSER u reset on nopass
+            < +OK
+            > ACL SETUSER u >secret
+            < +OK
+            b> AUTH u other
+            b< -WRONGPASS invalid username-password pair or user is disabled.
+            b> AUTH u secret
+            b< +OK
+            > ACL DELUSER u
+            < :1
+            """);
+    }
+
+    @Test
     void databasesCanBeLimited() {
         transcriptOfOurs("""
             > ACL SETUSER u reset on nopass +@all ~* &* db=1,2

@@ -162,6 +162,19 @@ class KeyspaceTest {
         assertEquals(Map.of("stays", "v"), store.content());
     }
 
+    /// The slot has several segments, and each key expires at a different time.
+    @Test
+    void everyKeyOfALargeSlotExpiresOnTime() {
+        int keys = 3000;
+        for (int i = 1; i <= keys; i++) {
+            store.set("{t}" + i, "v", store.nowMs + i);
+        }
+        for (int i = 1; i <= keys; i++) {
+            store.nowMs++;
+            assertEquals(1, store.keyspace.expireCycle(store.access, store.nowMs), "after " + i + " ms");
+        }
+    }
+
     @Test
     void twoThreadsWorkOnDifferentSlots() throws Exception {
         var threads = new ArrayList<Thread>();

@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.rpc.Position;
@@ -76,6 +77,15 @@ class ChoiceTest {
         var half = reply("b", 3, 900).toBuilder().setCaughtUp(false).build();
         assertEquals("a", choose(reply("a", 3, 100), half));
         assertTrue(MasterSelection.among(List.of(half), LED).isEmpty());
+    }
+
+    /// The node that does not answer may have the only copy of an acknowledged write.
+    @Test
+    void nodeThatHasNotCaughtUpDoesNotCountForTheQuorum() {
+        var strict = new MasterSelection.Electorate(3, 2, "m", true, false);
+        var empty = reply("a", 0, 0).toBuilder().setCaughtUp(false).build();
+        assertFalse(MasterSelection.isQuorum(List.of(empty, reply("b", 3, 100)), strict));
+        assertTrue(MasterSelection.isQuorum(List.of(reply("a", 3, 100), reply("b", 3, 100)), strict));
     }
 
     @Test
