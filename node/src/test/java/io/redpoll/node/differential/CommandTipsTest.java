@@ -1,8 +1,10 @@
 package io.redpoll.node.differential;
 
+import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.command.Families;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -12,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Compares the tips of COMMAND INFO with those of Redis 8.
+@Needs(REAL_SERVER)
 class CommandTipsTest {
     @Test
     void tipsAreThoseOfARealServer(@TempDir Path directory) throws IOException {

@@ -1,6 +1,6 @@
 package io.redpoll.node.differential;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.redpoll.testing.RedisServer;
 import java.io.IOException;
@@ -23,10 +23,10 @@ enum RealServer {
         this.eventClasses = eventClasses;
     }
 
-    /// Starts the server, or skips the test if it is not installed.
+    /// Starts the server.
     RedisServer start(Path directory, String... directives) throws IOException {
         var program = System.getenv().getOrDefault(variable, "");
-        assumeTrue(!program.isEmpty(), variable + " is not set");
+        assertFalse(program.isEmpty(), variable + " is not set to the path of the server");
         // A server notices the timeout of a blocked client only at its next tick.
         var all = Stream.concat(Stream.of("--hz", "500"), Stream.of(directives));
         return RedisServer.of(program, directory, all.toArray(String[]::new));
