@@ -14,6 +14,7 @@ import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// names stay the same.
 @ExtendWith(ServersOfATest.class)
 @Needs(CLUSTER)
+@Rotates
 class AddressChangeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int NODES = 3;

@@ -9,11 +9,13 @@ import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /// A master that is cut off, so it cannot know whether another node has replaced it.
 @Needs(CLUSTER)
+@Rotates
 class CutOffMasterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -8,11 +8,13 @@ import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /// A shard whose master is lost, and whose replica has restarted from a snapshot of unknown age.
 @Needs(CLUSTER)
+@Rotates
 class ForcedFailoverTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -12,6 +12,7 @@ import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// Clusters without sentinel processes whose machines are replaced one after the other, until all are new.
 @ExtendWith(ServersOfATest.class)
 @Needs(CLUSTER)
+@Rotates
 class MachineReplacementTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 

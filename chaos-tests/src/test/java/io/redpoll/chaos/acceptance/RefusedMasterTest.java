@@ -8,6 +8,7 @@ import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 /// A replica in a cluster has a key from an edited file, and refuses its empty master. The operator does what the log
 /// advises.
 @Needs(CLUSTER)
+@Rotates
 class RefusedMasterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

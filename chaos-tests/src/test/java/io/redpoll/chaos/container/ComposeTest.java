@@ -9,6 +9,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.net.URI;
@@ -98,6 +99,7 @@ class ComposeTest {
     }
 
     @Test
+    @Rotates
     void theReplicaLeadsWhenTheMasterIsKilled() throws Exception {
         int replicaPort = Ports.take();
         var replica = """
@@ -120,6 +122,7 @@ class ComposeTest {
     }
 
     @Test
+    @Rotates
     void aClusterCreatesItselfAndHasItsDataWhenAllContainersAreKilled() throws Exception {
         int firstPort = useCluster();
         up();
@@ -164,6 +167,7 @@ class ComposeTest {
 
     /// The file does not determine the order in which containers start.
     @Test
+    @Rotates
     void oneClusterIsCreatedInWhateverOrderContainersStart() throws Exception {
         useCluster();
         var services = new ArrayList<>(compose("config", "--services").lines().toList());

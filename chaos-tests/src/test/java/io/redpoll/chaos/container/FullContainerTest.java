@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Tier;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// A container with a memory limit and no other settings, full of data. It refuses writes or evicts keys, and is not
 /// killed by the kernel.
 @Needs(DOCKER)
+@Rotates
 class FullContainerTest {
     private static final int CLIENTS = 100;
     private static final int BATCH = 50;

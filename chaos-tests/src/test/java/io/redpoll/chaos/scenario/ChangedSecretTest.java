@@ -9,6 +9,7 @@ import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// Changes the secret of a running cluster as described in `docs/security.md`: each process is restarted twice.
 @Needs(CLUSTER)
+@Rotates
 class ChangedSecretTest {
     private static final String NEXT = "another secret";
     private static final String REFUSAL = "it has another cluster secret";

@@ -11,6 +11,7 @@ import io.redpoll.chaos.history.AppendChecker;
 import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /// Faults of containers other than a power failure: new addresses, updates, pauses, a lost network.
 @Needs(DOCKER)
+@Rotates
 class ContainerFaultsTest {
     private static final int WRITERS = 4;
     private static final int WRITES = 300;

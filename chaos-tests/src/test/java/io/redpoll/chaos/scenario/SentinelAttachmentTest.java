@@ -16,6 +16,7 @@ import io.redpoll.chaos.history.AppendChecker;
 import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// A cluster changes from sentinels inside nodes to sentinel processes and back, while clients write.
 @ExtendWith(ServersOfATest.class)
 @Needs(CLUSTER)
+@Rotates
 class SentinelAttachmentTest {
     private static final Duration PATIENCE = Duration.ofMinutes(4);
     private static final int WRITES = 100;
