@@ -159,6 +159,22 @@ class ClusterCliTest {
     }
 
     @Test
+    void createAndCheckFailUntilAStrictReplicaVotes() {
+        sentinel.onProposal = proposal -> {
+            var reply = create(proposal);
+            var map = sentinel.map.toBuilder();
+            map.getShardsBuilder(0).setStrictReplicas(1).addJoining(nodes.get(1).id());
+            sentinel.map = map.build();
+            return reply;
+        };
+        assertEquals(1, run("", "create", at(0), at(1), "--replicas", "1", "--yes", "--timeout", "0"), () -> screen);
+        assertTrue(screen.contains("still missing: replica " + at(1)), screen);
+
+        assertEquals(1, run("", "check", "--sentinels", sentinel.address().toString()), () -> screen);
+        assertTrue(screen.contains("[ERR] shard-1: a failover is impossible"), screen);
+    }
+
+    @Test
     void createDoesNotWaitForMoreSentinelsInTwoNodes() {
         sentinel.onProposal = proposal -> {
             var reply = create(proposal);

@@ -44,8 +44,8 @@ public final class ClusterReadyWaiter {
         }
     }
 
-    /// Waits until there is a cluster, all masters lead, all replicas follow, and the sentinels inside the nodes
-    /// survive the loss of one node.
+    /// Waits until there is a cluster, all masters lead, all replicas follow and vote, and the sentinels inside the
+    /// nodes survive the loss of one node.
     ///
     /// @param map supplies the cluster map; it fails or returns an empty map as long as there is no cluster
     /// @param progress receives a description of the progress
@@ -88,7 +88,9 @@ public final class ClusterReadyWaiter {
                 }
                 for (var id : shard.getReplicasList()) {
                     var replica = view.status(id);
-                    if (replica == null || !replica.getLinkUp()) {
+                    if (replica == null
+                            || !replica.getLinkUp()
+                            || shard.getJoiningList().contains(id)) {
                         absent.replicas.add(id);
                     }
                 }

@@ -238,6 +238,10 @@ public final class Checkup {
                         "%s: its master %s accepts no writes, because it hears neither sentinels nor all replicas"
                                 .formatted(shard.getName(), view.address(shard.getMaster())),
                         "Start the sentinels again, or repair the network between them and this node.");
+            } else if (shard.getJoiningCount() > 0 && shard.getJoiningCount() == shard.getReplicasCount()) {
+                problem(
+                        shard.getName() + ": a failover is impossible, because no replica has caught up yet",
+                        "In strict mode, a new replica votes once it has all data. If this lasts, read its log.");
             }
         }
         wellSince(before, "every shard has exactly one master");

@@ -66,16 +66,17 @@ public final class FailoverReadiness {
     void awaitSync(String masterId) {
         var master = state.slots().node(masterId);
         if (master != null && !master.getFailing()) {
-            await(
-                    isEmpty(master) ? WAIT_MAX : COPY_WAIT_MAX,
-                    () -> isSyncedWith.test(masterId) || !isReplicaOf(masterId));
+            await(isEmpty(master) ? WAIT_MAX : COPY_WAIT_MAX, () -> !isCatchingUp(masterId));
         }
     }
 
-    private boolean isReplicaOf(String masterId) {
+    /// Whether this node is a replica of that master, and has no copy of its data or does not vote yet.
+    private boolean isCatchingUp(String masterId) {
         var slots = state.slots();
         var shard = slots.shardOfNode(slots.self());
-        return shard != null && shard.getMaster().equals(masterId);
+        return shard != null
+                && shard.getMaster().equals(masterId)
+                && (!isSyncedWith.test(masterId) || shard.getJoiningList().contains(slots.self()));
     }
 
     private boolean isEmpty(NodeEntry node) {
