@@ -69,8 +69,8 @@
         <enforcer.version>3.7.0</enforcer.version>
         <jacoco.version>0.8.16</jacoco.version>
 
-        <!-- Tests are short, so the optimizing JIT compiler (C2) would cost more time than it saves. -->
-        <tests.jit>-XX:TieredStopAtLevel=1</tests.jit>
+        <!-- more options for the JVMs that run tests -->
+        <tests.jvm/>
         <tests.agent/>
         <maven.build.timestamp.format>yyyyMMdd-HHmmss-SSS</maven.build.timestamp.format>
         <skipped.tests>${maven.multiModuleProjectDirectory}/target/skipped-tests/${maven.build.timestamp}</skipped.tests>
@@ -369,7 +369,7 @@
                 <artifactId>maven-surefire-plugin</artifactId>
                 <version>${surefire.version}</version>
                 <configuration>
-                    <argLine>@{tests.agent} ${tests.jit} -XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.noUnsafe=false -Dio.netty.allocator.disableThreadLocalMagazinesOnLowMemory=false</argLine>
+                    <argLine>@{tests.agent} ${tests.jvm} -XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.noUnsafe=false -Dio.netty.allocator.disableThreadLocalMagazinesOnLowMemory=false</argLine>
                     <systemPropertyVariables>
                         <skipped.tests>${skipped.tests}</skipped.tests>
                     </systemPropertyVariables>
@@ -456,6 +456,7 @@
             <id>quick</id>
             <properties>
                 <excludedGroups>slow</excludedGroups>
+                <tests.jvm>-XX:TieredStopAtLevel=1</tests.jvm>
             </properties>
             <build>
                 <directory>target/quick/target</directory>

@@ -14,6 +14,8 @@
 
     <properties>
         <program.main>io.redpoll.cli.ClusterCli</program.main>
+        <!-- as bin/launch runs this program -->
+        <tests.jvm>-XX:TieredStopAtLevel=1</tests.jvm>
     </properties>
 
     <dependencies>

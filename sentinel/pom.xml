@@ -14,6 +14,8 @@
 
     <properties>
         <program.main>io.redpoll.sentinel.Sentinel</program.main>
+        <!-- as bin/launch runs this program -->
+        <tests.jvm>-XX:TieredStopAtLevel=1</tests.jvm>
     </properties>
 
     <dependencies>

@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /// So each commit tries other input and other faults, and all runs of one commit try the same. The seed is printed once
 /// for each class that uses it.
 public final class Seed {
-    /// The seed outside of a Git repository.
-    private static final long WITHOUT_COMMIT = 1;
+    /// Also the seed outside of a Git repository.
+    private static final long CONSTANT = 1;
 
     private static final long VALUE = isGiven() ? Long.parseLong(System.getProperty("seed")) : ofCommit();
     private static final StackWalker CALLERS = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
@@ -22,14 +22,22 @@ public final class Seed {
 
     /// The seed of this run.
     public static long get() {
-        printOnce(CALLERS.getCallerClass());
+        printOnce(CALLERS.getCallerClass(), VALUE);
         return VALUE;
     }
 
     /// A seed for one of several rounds of a test. It depends only on the seed of this run and on `round`.
     public static long of(long round) {
-        printOnce(CALLERS.getCallerClass());
+        printOnce(CALLERS.getCallerClass(), VALUE);
         return new SplittableRandom(VALUE).nextLong() + round;
+    }
+
+    /// The same seed for every commit, unless this is the full run or `-Dseed` is given. For a search that still finds
+    /// rare old faults, which must not fail the build of an unrelated commit.
+    public static long constantUntilFullRun() {
+        long seed = isGiven() || Tier.current() == Tier.FULL ? VALUE : CONSTANT;
+        printOnce(CALLERS.getCallerClass(), seed);
+        return seed;
     }
 
     /// Whether the seed comes from `-Dseed`.
@@ -37,9 +45,9 @@ public final class Seed {
         return System.getProperty("seed") != null;
     }
 
-    private static void printOnce(Class<?> user) {
+    private static void printOnce(Class<?> user, long seed) {
         if (PRINTED.add(user)) {
-            System.out.println(user.getSimpleName() + " runs with -Dseed=" + VALUE);
+            System.out.println(user.getSimpleName() + " runs with -Dseed=" + seed);
         }
     }
 
@@ -49,9 +57,9 @@ public final class Seed {
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             var hash = new String(git.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            return hash.isBlank() ? WITHOUT_COMMIT : Long.parseLong(hash.substring(0, 8), 16);
+            return hash.isBlank() ? CONSTANT : Long.parseLong(hash.substring(0, 8), 16);
         } catch (IOException noGit) {
-            return WITHOUT_COMMIT;
+            return CONSTANT;
         }
     }
 }

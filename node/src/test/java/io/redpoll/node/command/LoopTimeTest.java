@@ -59,7 +59,8 @@ class LoopTimeTest {
                     .filter(id -> !before.contains(id))
                     .findFirst()
                     .orElseThrow();
-            var calls = new RandomCalls(Families.table(), List.of(new byte[20]), new SplittableRandom(Seed.get()));
+            var calls = new RandomCalls(
+                    Families.table(), List.of(new byte[20]), new SplittableRandom(Seed.constantUntilFullRun()));
             var slow = new ArrayList<String>();
             for (var command : Families.table().all()) {
                 if (!command.hasKeys() || command.has(Flag.BLOCKING) || command.group() == Group.SCRIPTING) {

@@ -1,6 +1,6 @@
 package io.redpoll.node.differential;
 
-import io.redpoll.node.differential.Outcome.Key;
+import io.redpoll.node.differential.Outcome.KeyState;
 import io.redpoll.node.differential.Verdict.Difference;
 import io.redpoll.testing.Await;
 import java.io.IOException;
@@ -27,7 +27,7 @@ final class Comparison implements AutoCloseable {
     private final ObservedServer ours;
     private final ObservedServer replica;
 
-    private Map<Key, Reply> ourData = Map.of();
+    private Map<KeyState, Reply> ourData = Map.of();
     private long longestStepMs;
 
     Comparison(int theirPort, int ourPort, int replicaPort) throws IOException {

@@ -1,6 +1,6 @@
 package io.redpoll.node.differential;
 
-import io.redpoll.node.differential.Outcome.Key;
+import io.redpoll.node.differential.Outcome.KeyState;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -44,14 +44,14 @@ final class DataReader {
     private DataReader() {}
 
     /// @param reply the result of [#SCRIPT]
-    static Map<Key, Reply> parse(Reply reply) {
+    static Map<KeyState, Reply> parse(Reply reply) {
         if (!reply.hasItems()) {
             throw new AssertionError("cannot read the data: " + reply);
         }
-        var data = new HashMap<Key, Reply>();
+        var data = new HashMap<KeyState, Reply>();
         for (var entry : reply.items()) {
             var parts = entry.items();
-            data.put(new Key(parts.get(0).text(), parts.get(1).text()), ReplyRules.ofData(parts.get(2)));
+            data.put(new KeyState(parts.get(0).text(), parts.get(1).text()), ReplyRules.ofData(parts.get(2)));
         }
         return data;
     }

@@ -2,7 +2,7 @@ package io.redpoll.node.differential;
 
 import io.redpoll.node.differential.Outcome.Answer;
 import io.redpoll.node.differential.Outcome.Event;
-import io.redpoll.node.differential.Outcome.Key;
+import io.redpoll.node.differential.Outcome.KeyState;
 import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -142,8 +142,8 @@ final class ObservedServer implements AutoCloseable {
             var payload = message.get(3).text();
             events.add(
                     channel.group(1).equals("space")
-                            ? new Event(payload, new Key(channel.group(2), channel.group(3)))
-                            : new Event(channel.group(3), new Key(channel.group(2), payload)));
+                            ? new Event(payload, new KeyState(channel.group(2), channel.group(3)))
+                            : new Event(channel.group(3), new KeyState(channel.group(2), payload)));
         }
     }
 
@@ -155,14 +155,14 @@ final class ObservedServer implements AutoCloseable {
         main.read();
     }
 
-    Map<Key, Reply> data() throws IOException {
+    Map<KeyState, Reply> data() throws IOException {
         main.send(List.of(readData));
         return DataReader.parse(main.read());
     }
 
     /// Deletes keys, and discards the events that this causes. Clients are unblocked first, because the two servers may
     /// have served different ones.
-    void delete(Iterable<Key> keys) throws IOException {
+    void delete(Iterable<KeyState> keys) throws IOException {
         unblockAll();
         for (var key : keys) {
             require("SELECT", key.database());

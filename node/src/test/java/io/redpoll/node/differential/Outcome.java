@@ -8,7 +8,7 @@ import java.util.Map;
 /// @param answers the replies to the step's commands, and then to the commands of the clients that were blocked
 /// @param events the keyspace notifications, in the order in which they arrived
 /// @param data all keys of all databases after the step, as [DataReader] describes them
-record Outcome(List<Answer> answers, List<Event> events, Map<Key, Reply> data) {
+record Outcome(List<Answer> answers, List<Event> events, Map<KeyState, Reply> data) {
     /// @param luaType the type of the reply in a script; empty if the step does not ask for it
     record Answer(Command command, Reply reply, String luaType) {
         Answer(Command command, Reply reply) {
@@ -16,14 +16,14 @@ record Outcome(List<Answer> answers, List<Event> events, Map<Key, Reply> data) {
         }
     }
 
-    record Key(String database, String name) {
+    record KeyState(String database, String name) {
         @Override
         public String toString() {
             return name + "@" + database;
         }
     }
 
-    record Event(String name, Key key) {
+    record Event(String name, KeyState key) {
         @Override
         public String toString() {
             return name + " " + key;

@@ -29,8 +29,6 @@ class RealServerTest {
     private static final int BATCHES =
             Integer.getInteger("differential.batches", Tier.current().pick(9, 36, 4000));
 
-    private static final long SEED_IN_CI = 1;
-
     /// The limits are so small that a few elements change the encoding, or fill a chunk of a stream.
     private static final String[] SETTINGS = {
         "--save", "",
@@ -93,7 +91,7 @@ class RealServerTest {
                 checkIsNeeded(excuse, excuses, comparison, "E" + server.eventClasses());
             }
             var documented = CommandDocs.of(real.port());
-            var seeds = new Random(seed());
+            var seeds = new Random(Seed.constantUntilFullRun());
             for (int batch = 0; batch < BATCHES; batch++) {
                 var random = new Random(seeds.nextLong());
                 int protocol = 2 + random.nextInt(2);
@@ -112,16 +110,6 @@ class RealServerTest {
             throw new AssertionError(report(server), lost);
         }
         assertTrue(failures.isEmpty(), () -> report(server));
-    }
-
-    /// Other seeds still find rare differences that are not listed. They belong to no commit, so only the full run and
-    /// `-Dseed` search for them.
-    private static long seed() {
-        if (Seed.isGiven() || Tier.current() == Tier.FULL) {
-            return Seed.get();
-        }
-        System.out.println("RealServerTest runs with -Dseed=" + SEED_IN_CI);
-        return SEED_IN_CI;
     }
 
     private static String[] settingsWith(String... more) {

@@ -3,7 +3,7 @@ package io.redpoll.node.differential;
 import io.redpoll.node.differential.Excuse.Scope;
 import io.redpoll.node.differential.Outcome.Answer;
 import io.redpoll.node.differential.Outcome.Event;
-import io.redpoll.node.differential.Outcome.Key;
+import io.redpoll.node.differential.Outcome.KeyState;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,7 +25,7 @@ final class Verdict {
     private final List<Command> excused = new ArrayList<>();
 
     private final List<Difference> differences = new ArrayList<>();
-    private final Set<Key> keysToDelete = new HashSet<>();
+    private final Set<KeyState> keysToDelete = new HashSet<>();
 
     Verdict(List<Excuse> excuses, Tolerance tolerance, Outcome theirs, Outcome ours) {
         this.excuses = excuses;
@@ -54,7 +54,7 @@ final class Verdict {
     }
 
     /// The keys that differ for an accepted reason. Once they are deleted, both servers have the same data again.
-    Set<Key> keysToDelete() {
+    Set<KeyState> keysToDelete() {
         return keysToDelete;
     }
 
@@ -113,7 +113,8 @@ final class Verdict {
         return true;
     }
 
-    private static List<Key> differingKeys(Map<Key, Reply> theirs, Map<Key, Reply> ours, Tolerance tolerance) {
+    private static List<KeyState> differingKeys(
+            Map<KeyState, Reply> theirs, Map<KeyState, Reply> ours, Tolerance tolerance) {
         var keys = new HashSet<>(theirs.keySet());
         keys.addAll(ours.keySet());
         return keys.stream()
@@ -121,7 +122,7 @@ final class Verdict {
                 .toList();
     }
 
-    private void compareKey(Key key, Reply theirs, Reply ours) {
+    private void compareKey(KeyState key, Reply theirs, Reply ours) {
         for (var command : commands) {
             if (!command.hasKey(key.name())) {
                 continue;
@@ -172,7 +173,7 @@ final class Verdict {
     }
 
     /// Compares a replica with its master. There is no excuse here, and times must be equal to the millisecond.
-    static List<Difference> ofReplica(Map<Key, Reply> master, Map<Key, Reply> replica) {
+    static List<Difference> ofReplica(Map<KeyState, Reply> master, Map<KeyState, Reply> replica) {
         var differences = new ArrayList<Difference>();
         for (var key : differingKeys(master, replica, Tolerance.NONE)) {
             var expected = master.containsKey(key) ? ReplyRules.replicatedPart(master.get(key)) : MISSING;

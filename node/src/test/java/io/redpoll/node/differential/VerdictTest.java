@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.differential.Outcome.Answer;
 import io.redpoll.node.differential.Outcome.Event;
-import io.redpoll.node.differential.Outcome.Key;
+import io.redpoll.node.differential.Outcome.KeyState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 
 /// The rules of the comparison, without a server.
 class VerdictTest {
-    private static final Key S1 = new Key("0", "s1");
-    private static final Key S2 = new Key("0", "s2");
+    private static final KeyState S1 = new KeyState("0", "s1");
+    private static final KeyState S2 = new KeyState("0", "s2");
     private static final String EXCUSE = """
             reason: a test
             servers: redis
@@ -115,7 +115,7 @@ class VerdictTest {
         return verdict.differences().stream().map(Verdict.Difference::kind).toList();
     }
 
-    private static Outcome outcome(String command, String reply, Map<Key, Reply> data) {
+    private static Outcome outcome(String command, String reply, Map<KeyState, Reply> data) {
         return new Outcome(List.of(new Answer(Command.parse(command), new Reply('$', reply))), List.of(), data);
     }
 

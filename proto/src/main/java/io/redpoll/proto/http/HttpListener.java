@@ -42,6 +42,8 @@ public final class HttpListener implements AutoCloseable {
         }
     }
 
+    /// The limits of one port.
+    ///
     /// @param timeout how long a peer may take to send its request, and to receive an answer or a part of a stream
     public record Limits(int connectionsMax, int requestLineBytesMax, Duration timeout) {}
 

@@ -23,7 +23,7 @@ class HttpListenerTest {
     private static final Duration NEVER = Duration.ofHours(1);
     private static final String UNFINISHED = "GET / HTTP/1.1\r\n";
 
-    private final InetSocketAddress address = new InetSocketAddress("127.0.0.1", Ports.take());
+    private final InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), Ports.take());
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final Semaphore begun = new Semaphore(0);
     private final CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
