@@ -157,7 +157,7 @@ class PermissionTest {
 
     private List<byte[]> call(Command command) {
         var call = calls.of(command);
-        while (!command.accepts(call.size())) {
+        while (!command.accepts(call.size()) || !text(call).startsWith(command.name.replace('|', ' '))) {
             call = calls.of(command);
         }
         return call;
