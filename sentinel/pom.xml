@@ -84,6 +84,14 @@
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
             </plugin>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-surefire-plugin</artifactId>
+                <configuration>
+                    <!-- the tests mostly wait for Raft's timers -->
+                    <forkCount>3</forkCount>
+                </configuration>
+            </plugin>
         </plugins>
     </build>
 </project>

@@ -8,6 +8,7 @@ import com.sun.management.ThreadMXBean;
 import io.redpoll.node.dispatch.ModelNode;
 import io.redpoll.node.rdb.RdbFile;
 import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /// error or a value that every command can use.
 @Tag("slow")
 class DamagedDumpTest {
-    private static final int PAYLOADS = 3_000;
+    private static final int PAYLOADS = Tier.current().pick(1_000, 1_000, 30_000);
     private static final int RANDOM_PAYLOADS = 20_000;
     private static final int PAYLOADS_OF_A_NODE = 500;
     private static final long NS_MAX = TimeUnit.SECONDS.toNanos(2);

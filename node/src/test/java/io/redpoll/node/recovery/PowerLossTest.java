@@ -9,6 +9,7 @@ import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.MemoryDisk;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -37,7 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 class PowerLossTest {
     private static final Logger LOG = Logger.getLogger("io.redpoll");
     private static final int CLIENTS = 3;
-    private static final int ROUNDS = Integer.getInteger("rounds", 150);
+    private static final int ROUNDS =
+            Integer.getInteger("rounds", Tier.current().pick(50, 50, 1_500));
 
     /// With `everysec`, at most the last second may be missing. On a busy machine, the flush may begin slightly late.
     private static final long SECOND_NS = TimeUnit.MILLISECONDS.toNanos(1000 + 250);

@@ -22,6 +22,7 @@ import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Seed;
+import io.redpoll.testing.Tier;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -46,7 +47,7 @@ class RdbLoadTest {
     private static final Slab SLAB = new Slab(1L << 34);
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final int FLIPS = 250;
-    private static final int FLIPS_OF_A_SUM = 1_500;
+    private static final int FLIPS_OF_A_SUM = Tier.current().pick(300, 300, 15_000);
 
     /// The memory that loading an invalid file may use regardless of the file's size.
     private static final long FIXED_BYTES = 4 << 20;
