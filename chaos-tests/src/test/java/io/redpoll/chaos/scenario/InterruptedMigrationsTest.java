@@ -77,7 +77,10 @@ class InterruptedMigrationsTest {
         }
     }
 
+    @SuppressWarnings("NullAway.Init") // in start
     private static LocalProcesses cluster;
+
+    @SuppressWarnings("NullAway.Init") // in start
     private static MigratingShards shards;
 
     /// In strict mode, no acknowledged write may be lost. Otherwise, no write that WAIT has confirmed.

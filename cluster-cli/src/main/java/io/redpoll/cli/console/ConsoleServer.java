@@ -104,7 +104,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     private void file(HttpExchange exchange, String path) throws IOException {
         var type = files.type(path);
         var content = type == null ? null : files.compressed(path);
-        if (content == null) {
+        if (type == null || content == null) {
             send(exchange, 404, error("not found"));
             return;
         }
