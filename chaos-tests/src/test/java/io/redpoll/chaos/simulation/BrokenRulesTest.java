@@ -79,7 +79,7 @@ class BrokenRulesTest {
 
     @Test
     void promisesAreNotForced() {
-        assertFound(135, new Interference() {
+        assertFound(1018, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
                 return file.endsWith("node.state");
@@ -99,9 +99,15 @@ class BrokenRulesTest {
         });
     }
 
+    /// A node with an empty directory has a new id and no vote anyway. So this one loses only its journal.
     @Test
     void nodesWithoutAllDataVoteAndLead() {
-        assertFound(135, new Interference() {
+        assertFound(63, new Interference() {
+            @Override
+            void beforeStart(SimulatedDisk disk) {
+                disk.emptyDamagedFile();
+            }
+
             @Override
             PromiseReply promise(PromiseReply sent, EpochTable history) {
                 return sent.toBuilder().setCaughtUp(true).build();

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -130,9 +131,18 @@ final class SimulatedDisk implements Disk {
 
     /// Removes the first damaged byte, and the rest of its file.
     void cutAtDamage() {
+        cutDamagedFile(Damage::at);
+    }
+
+    /// Removes all bytes of the damaged file.
+    void emptyDamagedFile() {
+        cutDamagedFile(_ -> 0);
+    }
+
+    private void cutDamagedFile(ToIntFunction<Damage> keptBytes) {
         var found = damage;
         if (found != null) {
-            Objects.requireNonNull(names.get(found.path())).truncate(found.at());
+            Objects.requireNonNull(names.get(found.path())).truncate(keptBytes.applyAsInt(found));
             damage = null;
         }
     }
