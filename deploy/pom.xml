@@ -49,6 +49,8 @@
                         <configuration>
                             <includeScope>runtime</includeScope>
                             <includes>META-INF/native/*.so</includes>
+                            <!-- Raft uses the TLS of the JDK -->
+                            <excludes>META-INF/native/*ratis*tcnative*</excludes>
                             <outputDirectory>${project.build.directory}/native</outputDirectory>
                             <fileMappers>
                                 <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
