@@ -33,10 +33,14 @@ public final class SkippedTests implements TestExecutionListener {
         var file = Path.of(arguments[0]);
         if (Files.exists(file)) {
             System.out.print(report(Files.readAllLines(file)));
-            if (Tier.current().includes(Tier.CI)) {
-                throw new IllegalStateException("the tests listed above were skipped, which this tier does not allow");
-            }
+            requireSkipsAllowed(Tier.current());
             System.out.println("To install what they need and run them, use .ci/run");
+        }
+    }
+
+    static void requireSkipsAllowed(Tier tier) {
+        if (tier.includes(Tier.CI)) {
+            throw new IllegalStateException("the tests listed above were skipped, which this tier does not allow");
         }
     }
 
