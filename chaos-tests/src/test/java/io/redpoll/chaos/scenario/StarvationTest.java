@@ -2,6 +2,7 @@ package io.redpoll.chaos.scenario;
 
 import static io.redpoll.testing.Need.CLUSTER;
 import static io.redpoll.testing.Need.ROOT;
+import static java.util.Comparator.comparing;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,7 +13,7 @@ import io.redpoll.chaos.cluster.CpuLimit;
 import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.ServerProcess;
-import io.redpoll.chaos.cluster.Wire;
+import io.redpoll.chaos.scenario.WriteProbes.Gap;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;
@@ -23,8 +24,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -42,11 +41,11 @@ class StarvationTest {
     private static final int PERCENT_OF_A_CORE = 5;
     private static final Duration CREATION_MAX = Duration.ofMinutes(5);
 
-    /// How long a failover may take if all its processes are starved or paused.
-    private static final Duration FAILOVER_MAX = Duration.ofSeconds(30);
+    /// What a failover takes on an idle machine if the master and the sentinels' leader are silent, by
+    /// docs/failover.md: the timeout of 2 s, one second more, and 1.5 s for a new leader.
+    private static final Duration FAILOVER_MAX = Duration.ofMillis(4_500);
 
     private static final Duration RECOVERY_MAX = Duration.ofSeconds(10);
-    private static final Duration WRITE_PERIOD = Duration.ofMillis(100);
 
     /// One key in each third of the slots.
     private static final List<String> KEYS = List.of("b", "c", "a");
@@ -57,6 +56,7 @@ class StarvationTest {
     }
 
     private final LocalServers servers;
+    private final RandomPauses pauses = new RandomPauses();
 
     StarvationTest(LocalServers servers) {
         this.servers = servers;
@@ -77,7 +77,9 @@ class StarvationTest {
                 limit.limit(process, PERCENT_OF_A_CORE);
             }
             create();
-            requireWritesToEachShard();
+            var probes = startProbes();
+            Thread.sleep(LENGTH);
+            requireMasters(probes);
         }
         requireRecovery();
     }
@@ -87,19 +89,9 @@ class StarvationTest {
     void clusterWithRandomPausesAcceptsWrites(Sentinels sentinels) throws Exception {
         var processes = start(sentinels);
         create();
-        var seeds = new Random(Seed.get());
-        long endNs = System.nanoTime() + LENGTH.toNanos();
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            var pauses = new ArrayList<Future<Integer>>();
-            for (var process : processes) {
-                var random = new Random(seeds.nextLong());
-                pauses.add(threads.submit(() -> pauseUntil(endNs, process, random)));
-            }
-            requireWritesToEachShard();
-            for (var count : pauses) {
-                assertTrue(count.get() > 0);
-            }
-        }
+        var probes = startProbes();
+        pauses.run(processes, LENGTH, new Random(Seed.get()));
+        requireMasters(probes);
         requireRecovery();
     }
 
@@ -152,60 +144,37 @@ class StarvationTest {
         long beganNs = System.nanoTime();
         var outcome = Programs.cli(CREATION_MAX, words.toArray(String[]::new));
         assertEquals(0, outcome.code(), outcome.output());
-        System.out.println("Created in " + since(beganNs).toSeconds() + " s");
+        System.out.println(
+                "Created in " + Duration.ofNanos(System.nanoTime() - beganNs).toSeconds() + " s");
     }
 
-    /// Pauses of 0.1 to 3 s, for about a quarter of the time. Returns their number.
-    private static int pauseUntil(long endNs, ServerProcess process, Random random) throws InterruptedException {
-        for (int count = 0; ; count++) {
-            long runMs = random.nextInt(10_000);
-            int pauseMs = random.nextInt(100, 3_000);
-            if (count > 0 && Duration.ofNanos(endNs - System.nanoTime()).toMillis() < runMs + pauseMs) {
-                return count;
-            }
-            Thread.sleep(runMs);
-            process.pause();
-            Thread.sleep(pauseMs);
-            process.resume();
-        }
+    private List<WriteProbes> startProbes() {
+        return KEYS.stream()
+                .map(key -> new WriteProbes(servers.members(Kind.NODE), key))
+                .toList();
     }
 
-    private void requireWritesToEachShard() throws Exception {
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            var writers = KEYS.stream()
-                    .map(key -> threads.submit(() -> longestTimeWithoutAWrite(key)))
-                    .toList();
-            for (var writer : writers) {
-                var longest = writer.get();
-                var text = "A shard accepted no write for " + longest.toMillis() + " ms";
-                System.out.println(text);
-                assertTrue(longest.compareTo(FAILOVER_MAX) < 0, text);
-            }
-        }
+    private void requireMasters(List<WriteProbes> probes) {
+        var gaps = probes.stream().flatMap(each -> each.stop().stream()).toList();
+        System.out.println("Longest without a write: " + describe(Collections.max(gaps, comparing(Gap::length))));
+        var worst = Collections.max(gaps, comparing(this::timeWithoutMaster));
+        System.out.println("Longest without a master: " + describe(worst));
+        assertTrue(timeWithoutMaster(worst).compareTo(FAILOVER_MAX) < 0, () -> describe(worst));
     }
 
-    private Duration longestTimeWithoutAWrite(String key) throws InterruptedException {
-        var nodes = servers.members(Kind.NODE);
-        long beganNs = System.nanoTime();
-        long writtenNs = beganNs;
-        var longest = Duration.ZERO;
-        for (int turn = 0; since(beganNs).compareTo(LENGTH) < 0; turn++) {
-            try (var wire = new Wire(nodes.get(turn % nodes.size()))) {
-                while (since(beganNs).compareTo(LENGTH) < 0 && "OK".equals(wire.ask("SET", key, "1"))) {
-                    longest = Collections.max(List.of(longest, since(writtenNs)));
-                    writtenNs = System.nanoTime();
-                    Thread.sleep(WRITE_PERIOD);
-                }
-            } catch (IOException silent) {
-                // Another node may be the master by now.
-            }
-            Thread.sleep(WRITE_PERIOD);
-        }
-        return Collections.max(List.of(longest, since(writtenNs)));
+    /// A master that is paused cannot answer, but the shard still has it. Pauses of all other processes count.
+    private Duration timeWithoutMaster(Gap gap) {
+        return pauses.timeRunning(gap.masters(), gap.fromNs(), gap.untilNs());
     }
 
-    private static Duration since(long beganNs) {
-        return Duration.ofNanos(System.nanoTime() - beganNs);
+    private String describe(Gap gap) {
+        return "no write for %d ms until %s, %d ms without a master. Masters: %s. Paused, in ms: %s"
+                .formatted(
+                        gap.length().toMillis(),
+                        gap.endedAt(),
+                        timeWithoutMaster(gap).toMillis(),
+                        gap.masters(),
+                        pauses.describe(gap.fromNs(), gap.untilNs()));
     }
 
     private void requireRecovery() throws IOException {
