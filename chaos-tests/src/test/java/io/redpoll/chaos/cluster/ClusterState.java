@@ -45,19 +45,22 @@ record ClusterState(ClusterUnderTest cluster) {
                 .orElseThrow(() -> new AssertionError("no node was started at " + entry.address()));
     }
 
-    /// The cluster according to the first node that answers.
+    /// The cluster according to the first node that knows it. A node that has just started without data does not.
     private Topology view() {
         IOException last = null;
         for (var node : cluster.nodes()) {
             if (cluster.isAlive(node)) {
                 try {
-                    return view(node);
+                    var view = view(node);
+                    if (!view.masters().isEmpty()) {
+                        return view;
+                    }
                 } catch (IOException failed) {
                     last = failed;
                 }
             }
         }
-        throw new AssertionError("no node answers", last);
+        throw new AssertionError("no node that answers knows a master", last);
     }
 
     private static Topology view(ClusterServer node) throws IOException {

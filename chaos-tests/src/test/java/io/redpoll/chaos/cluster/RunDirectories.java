@@ -12,8 +12,7 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /// The directories in `target/runs` that hold the logs and data of servers. A directory is kept if a test fails while
-/// it
-/// exists, and is otherwise deleted after its servers have stopped.
+/// it exists, and is otherwise deleted after its servers have stopped.
 ///
 /// JUnit applies this extension to all tests of the module (`junit-platform.properties`). It relies on the tests of one
 /// JVM running one after the other.
