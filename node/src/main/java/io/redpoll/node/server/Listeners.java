@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
@@ -46,6 +47,9 @@ final class Listeners implements AutoCloseable {
 
     /// The numbers are Linux's IPPROTO_IPV6 and IPV6_V6ONLY.
     private static final ChannelOption<Integer> ONLY_IPV6 = new IntegerUnixChannelOption("IPV6_V6ONLY", 41, 26);
+
+    /// The limit of Linux for `sun_path`.
+    private static final int UNIX_PATH_BYTES_MAX = 107;
 
     private static final List<PosixFilePermission> PERMISSIONS_FROM_LAST_BIT = List.of(
             PosixFilePermission.OTHERS_EXECUTE,
@@ -203,10 +207,10 @@ final class Listeners implements AutoCloseable {
             throw new IOException("unixsocket needs Linux");
         }
         Files.deleteIfExists(path);
-        var bound = bind(
-                bootstrap(backlog).channel(EpollServerDomainSocketChannel.class),
-                new DomainSocketAddress(path.toString()),
-                "Unix socket " + path);
+        var bootstrap = bootstrap(backlog).channel(EpollServerDomainSocketChannel.class);
+        var bound = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
+                ? bind(bootstrap, new DomainSocketAddress(path.toString()), "Unix socket " + path)
+                : bindThroughLink(bootstrap, path);
         if (!group.isEmpty()) {
             setGroup(path, group);
         }
@@ -214,6 +218,22 @@ final class Listeners implements AutoCloseable {
             Files.setPosixFilePermissions(path, permissions(mode));
         }
         return bound;
+    }
+
+    /// For a path that is too long for the system. Redis binds a short relative path in any `dir`, because it changes
+    /// its working directory, which Java cannot do.
+    private static Channel bindThroughLink(ServerBootstrap bootstrap, Path path) throws IOException {
+        var temporary = Files.createTempDirectory("redpoll");
+        var link = temporary.resolve("dir");
+        try {
+            Files.createSymbolicLink(link, path.toAbsolutePath().getParent());
+            var address =
+                    new DomainSocketAddress(link.resolve(path.getFileName()).toString());
+            return bind(bootstrap, address, "Unix socket " + path);
+        } finally {
+            Files.deleteIfExists(link);
+            Files.delete(temporary);
+        }
     }
 
     private static void setGroup(Path path, String name) throws IOException {

@@ -377,16 +377,31 @@ class ClientLimitsTest {
                 var client = SocketChannel.open(StandardProtocolFamily.UNIX);
                 var peer = new RespClient(node.port())) {
             assertEquals("rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(path)));
-            client.connect(UnixDomainSocketAddress.of(path));
-            client.write(ByteBuffer.wrap("PING\r\n".getBytes(StandardCharsets.US_ASCII)));
-            var reply = ByteBuffer.allocate(7);
-            while (reply.hasRemaining() && client.read(reply) >= 0) {
-                Thread.onSpinWait();
-            }
-            assertEquals("+PONG\r\n", new String(reply.array(), StandardCharsets.US_ASCII));
+            assertEquals("+PONG\r\n", ping(client, path));
             assertTrue(peer.ask("CLIENT LIST FLAGS U").contains(" addr=" + path + ":0 laddr=" + path + ":0 "));
         }
         assertTrue(Files.notExists(path));
+    }
+
+    @Test
+    void relativeUnixSocketWorksInADirectoryWithALongPath(@TempDir Path directory) throws IOException {
+        var home = Files.createDirectory(directory.resolve("d".repeat(120)));
+        var link = Files.createSymbolicLink(directory.resolve("link"), home);
+        try (var _ = TestServers.start("--dir", home.toString(), "--unixsocket", "s");
+                var client = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            assertEquals("+PONG\r\n", ping(client, link.resolve("s")));
+        }
+        assertTrue(Files.notExists(home.resolve("s")));
+    }
+
+    private static String ping(SocketChannel client, Path socket) throws IOException {
+        client.connect(UnixDomainSocketAddress.of(socket));
+        client.write(ByteBuffer.wrap("PING\r\n".getBytes(StandardCharsets.US_ASCII)));
+        var reply = ByteBuffer.allocate(7);
+        while (reply.hasRemaining() && client.read(reply) >= 0) {
+            Thread.onSpinWait();
+        }
+        return new String(reply.array(), StandardCharsets.US_ASCII);
     }
 
     /// A command with more arguments would block its event loop for seconds, and it cannot be moved to a worker thread.
