@@ -27,6 +27,7 @@ import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.sentinel.raft.Member;
 import java.util.Collection;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +64,9 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
 
     /// The last terms of the write lease that the sentinels have sent.
     volatile LeaseTerms terms = LeaseTerms.getDefaultInstance();
+
+    /// The terms that came with each appointment.
+    final Queue<LeaseTerms> appointments = new ConcurrentLinkedQueue<>();
 
     volatile boolean hasLeaseEnded;
 
@@ -340,6 +344,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         if (leading) {
             role = Role.LEADER;
             terms = request.getLeaseTerms();
+            appointments.add(terms);
             leaderId = "";
             caughtUp = true;
             missedLeader = false;

@@ -12,6 +12,9 @@ import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -84,6 +87,45 @@ class MonitoredMasterTest {
         sentinels.propose(
                 ControlEntry.newBuilder().setUnmonitor(Unmonitor.newBuilder().setName("mymaster")));
         Await.until("the master needs no lease any more", () -> replica.hasLeaseEnded);
+    }
+
+    @Test
+    void masterKeepsItsLeaseWhileItIsMonitoredUnderAnotherName() throws Exception {
+        master.leadAlone("role:master");
+        replica.leadAlone("role:master");
+        var nodes = Map.of("removed", master, "kept", master, "last", replica);
+        for (var name : nodes.keySet()) {
+            var node = Objects.requireNonNull(nodes.get(name));
+            var entry = monitoring(node.entry().getPort(), false);
+            sentinels.propose(entry.setMonitor(entry.getMonitor().toBuilder().setName(name)));
+            Await.until(
+                    name + " is known",
+                    () -> sentinels.shard(name).master().getId().equals(node.id()));
+        }
+        for (var name : List.of("removed", "last")) {
+            sentinels.propose(ControlEntry.newBuilder()
+                    .setUnmonitor(Unmonitor.newBuilder().setName(name)));
+        }
+        Await.until("the other master needs no lease", () -> replica.hasLeaseEnded);
+        assertFalse(master.hasLeaseEnded);
+    }
+
+    @Test
+    void sentinelThatLosesTheRaftLeadershipDuringAnElectionStillRequiresALease() throws Exception {
+        monitorMasterWithReplica();
+        var group = sentinels.get(sentinels.leading()).group();
+        var isFirstRequest = new AtomicBoolean(true);
+        replica.beforePromise(() -> {
+            if (isFirstRequest.getAndSet(false)) {
+                Await.until(
+                        "another Raft leader", () -> group.handOverLeadership().isPresent());
+            } else {
+                Await.until("the first election is over", () -> !replica.appointments.isEmpty());
+            }
+        });
+        master.kill();
+        Await.until("failover", replica::leads);
+        assertEquals(TestSentinels.DOWN_AFTER_MS, replica.appointments.element().getDurationMs());
     }
 
     /// Otherwise the replica's data would replace that of the master.
