@@ -88,6 +88,7 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     private void endIfFull() {
         if (text.size() >= PIECE_BYTES) {
             full.add(text.take());
+            text.reserve(PIECE_BYTES + PIECE_BYTES / 4); // so that it need not grow, unless its last command is large
         }
     }
 

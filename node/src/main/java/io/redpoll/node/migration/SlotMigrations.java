@@ -249,6 +249,7 @@ public final class SlotMigrations implements AutoCloseable {
         int failures = 0;
         var limit = new RateLimit(migration.rateMax, MonotonicClock.SYSTEM);
         var channel = peers.to(target)
+                .disableRetry()
                 .keepAliveTime(SILENCE_SECONDS_MAX, TimeUnit.SECONDS)
                 .keepAliveTimeout(SILENCE_SECONDS_MAX, TimeUnit.SECONDS)
                 .build();
@@ -403,7 +404,6 @@ public final class SlotMigrations implements AutoCloseable {
                     ? "one of the shards has another master"
                     : String.valueOf(failed.getMessage());
         } finally {
-
             longestHoldNs = Math.max(longestHoldNs, freeze.end());
         }
     }

@@ -18,7 +18,8 @@ import io.redpoll.proto.rpc.SlotReceiverGrpc;
 import io.redpoll.proto.rpc.SlotTransfer;
 import io.redpoll.proto.rpc.SlotsReceived;
 import java.util.BitSet;
-import java.util.Set;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -40,6 +41,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// The timeout for writing to disk and to a replica. Clients of the source may be waiting.
     private static final long SAFE_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
+    /// How often to check that. The check runs only for a confirmation, and does not justify a listener on each
+    /// acknowledgement of a replica.
     private static final long LOOK_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
     private static final String OVER = "the transfer is over";
@@ -52,8 +55,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private final Consumer<ClusterMap> maps;
     private final LongPredicate isSafe;
 
-    /// The calls that are processing a message at the moment.
-    private final Set<Receiving> busy = ConcurrentHashMap.newKeySet();
+    /// The calls that are processing a message at the moment, each with a future that completes afterwards.
+    private final Map<Receiving, CompletableFuture<@Nullable Void>> busy = new ConcurrentHashMap<>();
 
     /// @param maps applies a cluster map from the source; returns when it is in use
     /// @param isSafe whether the journal up to a position would survive the loss of this node
@@ -138,9 +141,11 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     ///
     /// @param version transfers that began before this version of the cluster map are waited for
     private void awaitEarlierTransfers(BitSet slots, long version) {
-        while (busy.stream().anyMatch(other -> other.isBefore(slots, version))) {
-            LockSupport.parkNanos(LOOK_NS);
-        }
+        busy.forEach((other, processed) -> {
+            if (other.isBefore(slots, version)) {
+                processed.join();
+            }
+        });
     }
 
     private final class Receiving implements StreamObserver<SlotData> {
@@ -168,11 +173,13 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         @Override
         public void onNext(SlotData data) {
-            busy.add(this);
+            var processed = new CompletableFuture<@Nullable Void>();
+            busy.put(this, processed);
             try {
                 process(data);
             } finally {
                 busy.remove(this);
+                processed.complete(null);
             }
         }
 

@@ -49,7 +49,8 @@ final class SlotSender implements AutoCloseable {
 
     /// Begins the transfer.
     ///
-    /// @param target the connection to the target; the caller keeps ownership
+    /// @param target the connection to the target; the caller keeps ownership. It must not retry calls, because
+    ///     gRPC would then keep messages whose bytes are freed
     /// @param map a cluster map that contains the transfer
     /// @param limit the rate limit for [#send(int)]. Changes that clients make meanwhile are sent as fast as
     ///     possible, because the transfer might never catch up otherwise
@@ -190,12 +191,12 @@ final class SlotSender implements AutoCloseable {
                 requireNotCancelled();
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CANCEL_CHECK_MS));
             }
-            var bytes = new byte[length];
-            piece.getBytes(at, bytes);
-            up.onNext(SlotData.newBuilder()
-                    .setCommands(UnsafeByteOperations.unsafeWrap(bytes))
-                    .setUnfinished(at + length < size)
-                    .build());
+            if (!call.isOver) {
+                up.onNext(SlotData.newBuilder()
+                        .setCommands(UnsafeByteOperations.unsafeWrap(piece.nioBuffer(at, length)))
+                        .setUnfinished(at + length < size)
+                        .build());
+            }
         }
     }
 
