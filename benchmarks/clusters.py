@@ -106,6 +106,9 @@ class PlainCluster:
     def cpu_seconds_by_thread(self):
         return servers.cpu_seconds_by_thread(node.process.pid for node in self.nodes)
 
+    def cpu_seconds_with_forks(self):
+        return sum(sum(servers.cpu_times(node.process.pid)) for node in self.nodes)
+
     @staticmethod
     def await_ready(nodes):
         for node in nodes:

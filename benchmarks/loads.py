@@ -57,7 +57,7 @@ class Window:
 
 
 class SteadyLoad:
-    """Creates a dataset of the given scale, then sends commands at a constant rate: `ping`, `set`, `write`, `cluster`."""
+    """Creates a dataset of some scale, then sends commands at a constant rate: `ping`, `set`, `write`, `cluster`."""
 
     def __init__(self, port, rate, clients, workload="ping", scale=0):
         home = subprocess.run(
@@ -71,9 +71,20 @@ class SteadyLoad:
         if self.process.stdout.readline() != "ready\n":
             raise SystemExit("the load did not start")
 
-    def window(self, next_port=""):
-        """The times since the last call. With a port, the clients then move there; 0 stops them."""
-        self.process.stdin.write("%s\n" % next_port)
+    def window(self):
+        """The times since the last window."""
+        return self.ask("")
+
+    def pause(self):
+        """Stops the clients, and returns their last window."""
+        return self.ask("pause")
+
+    def resume(self, port):
+        """Starts the clients again, at this port."""
+        self.ask(port)
+
+    def ask(self, request):
+        self.process.stdin.write("%s\n" % request)
         self.process.stdin.flush()
         line = self.process.stdout.readline()
         if not line:

@@ -174,15 +174,20 @@ def await_that(what, holds, seconds=START_SECONDS_MAX):
         time.sleep(0.02)
 
 
-def cpu_seconds(pid):
-    """User and system time of a process since it started."""
+def cpu_times(pid):
+    """Seconds of user and system time of a process since it started, and then those of its children that have ended."""
     with open("/proc/%d/stat" % pid, encoding="ascii") as stat:
         fields = stat.read().rsplit(")", 1)[1].split()
-    return int(fields[11]) / TICKS, int(fields[12]) / TICKS
+    return [int(field) / TICKS for field in fields[11:15]]
+
+
+def cpu_seconds(pid):
+    """User and system time of a process since it started."""
+    return cpu_times(pid)[:2]
 
 
 def cpu_seconds_by_thread(pids):
-    """The processor time of the living threads of processes. Threads whose names differ only in numbers count as one."""
+    """The processor time of the living threads of processes. Names that differ only in numbers count as one."""
     seconds = collections.Counter()
     for pid in pids:
         for task in pathlib.Path("/proc/%d/task" % pid).iterdir():

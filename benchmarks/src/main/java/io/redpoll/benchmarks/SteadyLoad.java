@@ -24,7 +24,7 @@ import org.HdrHistogram.Recorder;
 ///
 /// For each line on the standard input, the program prints the number of commands since the previous line, and their
 /// latency in microseconds: the 50th, 99th and 99.9th percentile, the maximum, and the longest time from sending a
-/// command to its reply. If the line has a port, the clients then move to that port; 0 stops them.
+/// command to its reply. If the line has a port, the clients then move to that port; `pause` stops them.
 final class SteadyLoad {
     private static final long TIME_MAX_NS = TimeUnit.MINUTES.toNanos(1);
     private static final int SET_KEYS = 100_000;
@@ -63,7 +63,7 @@ final class SteadyLoad {
                 load.stop();
             }
             var times = load.line();
-            if (!line.isEmpty() && !line.equals("0")) {
+            if (!line.isEmpty() && !line.equals("pause")) {
                 load.start(workload, Integer.parseInt(line), dataset, clients);
             }
             System.out.println(times);
