@@ -13,9 +13,9 @@ public record DefragConfig(
         int upperPercent,
         int cycleMinPercent,
         int cycleMaxPercent) {
-    /// Redis's defaults (off), but a tenth of its threshold for waste: here, moving a record changes only one
-    /// reference.
-    public static final DefragConfig DEFAULT = new DefragConfig(false, 10L << 20, 10, 100, 1, 25);
+    /// Redis's defaults, but switched on, and with a tenth of its threshold for waste: here, moving a record changes
+    /// only one reference.
+    public static final DefragConfig DEFAULT = new DefragConfig(true, 10L << 20, 10, 100, 1, 25);
 
     /// Whether there is enough waste to start.
     public boolean isDue(long usedBytes, long reservedBytes) {

@@ -114,6 +114,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         }
     }
 
+    /// See [Access#releaseCachedBlocks()].
+    public void releaseCachedBlocks() {
+        access.releaseCachedBlocks();
+    }
+
     /// Applies commands one by one instead of atomically, for snapshots. They begin in database 0.
     public void applyEach(long address, int length) {
         begin();

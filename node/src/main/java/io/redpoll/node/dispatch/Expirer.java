@@ -95,6 +95,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
                     LockSupport.parkNanos(this, PAUSE_NS);
                     continue;
                 }
+                access.releaseCachedBlocks();
                 sleepUntilDue();
                 long earlyNs = sweptAtNs + PERIOD_NS - time.nowNs();
                 if (earlyNs > 0 && !closed) {

@@ -101,6 +101,7 @@ public final class OffloadedSession {
         }
         requests.shrink();
         dispatcher.forgetKeys();
+        dispatcher.releaseCachedBlocks();
         return new Reply(
                 session.reply().take(),
                 session.writtenPosition(),

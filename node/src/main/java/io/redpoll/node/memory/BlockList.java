@@ -57,6 +57,20 @@ final class BlockList {
         }
     }
 
+    synchronized void giveBack(long block) {
+        giveBackOne(block);
+    }
+
+    /// The size of each span.
+    long spanBytes() {
+        return spanBytes;
+    }
+
+    /// The size of all blocks of one span.
+    long capacityBytes() {
+        return blocks * blockBytes;
+    }
+
     private long takeOne() {
         if (first == 0) {
             start(spans.take(spanBytes, sizeClass));

@@ -3,6 +3,7 @@ package io.redpoll.node.memory;
 import java.lang.management.ManagementFactory;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,7 @@ public final class Slab {
     private final BlockList[] blocks = new BlockList[SizeClass.BLOCK_CLASSES];
     private final Set<SlabCache> caches = ConcurrentHashMap.newKeySet();
     private final AtomicLong used = new AtomicLong();
+    private final AtomicInteger phase = new AtomicInteger();
 
     /// Reserves addresses for many times the machine's memory, so that fragmentation of addresses does not matter.
     public Slab() {
@@ -79,7 +81,26 @@ public final class Slab {
     /// @param bytesMax the limit for the total used bytes of the chosen regions
     /// @return null if there are no regions to empty
     public @Nullable Evacuation evacuate(double share, long bytesMax) {
-        return Evacuation.begin(this, spans, share, bytesMax);
+        var regions = new EvacuationPlan(this, spans).choose(share, bytesMax);
+        return regions.isEmpty() ? null : new Evacuation(this, spans, regions);
+    }
+
+    /// Returns the pages of the empty regions that are kept for reuse to the system.
+    public void discardEmptyRegions() {
+        spans.discardEmptyRegions();
+    }
+
+    /// A number that grows at the beginning and at the end of each evacuation, so it is odd during one.
+    int phase() {
+        return phase.get();
+    }
+
+    void nextPhase() {
+        phase.incrementAndGet();
+    }
+
+    boolean isLeaving(long address) {
+        return spans.isLeaving(address);
     }
 
     BlockList blocks(int sizeClass) {

@@ -19,6 +19,12 @@ public final class SlabCache {
     private final int[] counts = new int[SizeClass.BLOCK_CLASSES];
     private long unreported;
 
+    /// The last [phase][Slab#phase()] without an evacuation that this cache has seen.
+    private int quietPhase;
+
+    /// The last phase with an evacuation that this cache has seen.
+    private int seenPhase;
+
     SlabCache(Slab slab) {
         this.slab = slab;
     }
@@ -55,12 +61,33 @@ public final class SlabCache {
             slab.pieces().giveBack(address, sizeClass);
             return;
         }
+        if (slab.phase() != quietPhase && freeIfLeaving(address, sizeClass)) {
+            return;
+        }
         int count = counts[sizeClass];
         if (count == 2 * batch(sizeClass)) {
             count = spill(sizeClass);
         }
         stock[sizeClass * 2 * BATCH_MAX + count] = address;
         counts[sizeClass] = count + 1;
+    }
+
+    /// During an evacuation, a block of a region that is being emptied must not be used again.
+    ///
+    /// @return whether the block was released to the slab
+    private boolean freeIfLeaving(long address, int sizeClass) {
+        int phase = slab.phase();
+        if (phase % 2 == 0) {
+            quietPhase = phase;
+        } else if (phase != seenPhase) {
+            seenPhase = phase;
+            releaseCachedBlocks();
+        }
+        if (!slab.isLeaving(address)) {
+            return false;
+        }
+        slab.blocks(sizeClass).giveBack(address);
+        return true;
     }
 
     /// Releases all cached blocks to the slab, because each of them may keep a region from being returned to the

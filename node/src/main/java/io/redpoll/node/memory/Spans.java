@@ -33,8 +33,8 @@ final class Spans {
     /// span is at the first place of its region.
     private byte[] owners = new byte[64 * OF_REGION];
 
-    /// For each region, whether it is being emptied. Set by one thread at a time, which may read it without the
-    /// monitor.
+    /// For each region, whether it is being emptied. Read without the monitor: an outdated value only keeps a block
+    /// from moving, or makes it move in vain.
     private boolean[] leaving = new boolean[64];
 
     /// Regions with both free and used small spans.
@@ -100,10 +100,19 @@ final class Spans {
         if (warm.size() < WARM_REGIONS_MAX) {
             warm.addLast(region);
         } else {
-            space.discard(space.regionAt(region), LARGE_BYTES);
-            reservedBytes -= LARGE_BYTES;
-            cold.addLast(region);
+            discard(region);
         }
+    }
+
+    synchronized void discardEmptyRegions() {
+        warm.forEach(this::discard);
+        warm.clear();
+    }
+
+    private void discard(int region) {
+        space.discard(space.regionAt(region), LARGE_BYTES);
+        reservedBytes -= LARGE_BYTES;
+        cold.addLast(region);
     }
 
     /// The number of regions; they are numbered from 0.
@@ -119,10 +128,18 @@ final class Spans {
     /// Stops handing out spans of a region so that it can be emptied. Does nothing and returns false if none of its
     /// spans is in use.
     synchronized boolean leave(int region) {
+        if (!isInUse(region)) {
+            return false;
+        }
+        broken.remove(region);
+        leaving[region] = true;
+        return true;
+    }
+
+    /// Whether any span of a region has an owner.
+    synchronized boolean isInUse(int region) {
         for (int place = 0; place < OF_REGION; place++) {
             if (owner(region, place) != NOBODY) {
-                broken.remove(region);
-                leaving[region] = true;
                 return true;
             }
         }
@@ -145,7 +162,8 @@ final class Spans {
 
     boolean isLeaving(long address) {
         int region = space.regionOf(address);
-        return region < leaving.length && leaving[region];
+        var known = leaving;
+        return region < known.length && known[region];
     }
 
     long address(int region, int place) {

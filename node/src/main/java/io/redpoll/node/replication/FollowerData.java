@@ -121,6 +121,13 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         }
     }
 
+    /// Called periodically, so that the defragmenter can free the memory around these blocks.
+    void releaseCachedBlocks() {
+        if (applier != null) {
+            applier.releaseCachedBlocks();
+        }
+    }
+
     /// Called when the connection has ended.
     void dropIncompleteRecord() {
         buffer.clear();

@@ -81,6 +81,7 @@ final class GrpcLink implements MasterLink, Follower.Transport {
     private void tick() {
         if (!follower.isStopped()) {
             follower.tick();
+            copy.releaseCachedBlocks();
             schedule(this::tick, TICK_MS);
         }
     }
@@ -235,6 +236,7 @@ final class GrpcLink implements MasterLink, Follower.Transport {
         private ReplicationGrpc.ReplicationStub open(NettyChannelBuilder builder) {
             channels.add(builder.eventLoopGroup(loop)
                     .executor(GrpcLink.this::runOnLoop)
+                    .disableRetry()
                     .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                     .flowControlWindow(WINDOW_BYTES)
                     .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)

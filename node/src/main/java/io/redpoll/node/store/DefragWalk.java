@@ -138,13 +138,17 @@ final class DefragWalk {
 
     private void moveLarge(int slot, Slice key, BooleanSupplier stop) {
         long position = 0;
+        int encoding = 0;
         do {
             keyspace.locks().lock(slot);
             try {
                 long record = table.find(key);
-                position = record == 0
-                        ? 0
-                        : values.step(KeyRecord.encoding(record), KeyRecord.valueAddress(record), position);
+                // A position means nothing to a value of another kind, which the key may have by now.
+                if (record == 0 || (position != 0 && KeyRecord.encoding(record) != encoding)) {
+                    break;
+                }
+                encoding = KeyRecord.encoding(record);
+                position = values.step(encoding, KeyRecord.valueAddress(record), position);
             } finally {
                 keyspace.locks().unlock(slot);
             }

@@ -11,8 +11,9 @@ import java.util.logging.Logger;
 ///
 /// It has its own thread, which sleeps until [#wakeIfDue()] finds too much waste. It then empties the regions with the
 /// least data, only a few at a time, so that little extra memory is needed meanwhile. It spends no more than the
-/// configured percentage of a processor's time. If a round frees little memory, the pause before the next one is
-/// doubled, up to a limit, because the remaining data probably cannot be moved.
+/// configured percentage of a processor's time, unless the waste takes the process far above `maxmemory`. If a round
+/// frees little memory, the remaining data probably cannot be moved. The pause before the next round is then doubled,
+/// up to a limit, but ends if there is more waste.
 public final class Defragmenter implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Defragmenter.class.getName());
     private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
@@ -22,14 +23,17 @@ public final class Defragmenter implements AutoCloseable {
     private static final long WORK_NS = 500_000;
 
     /// A region is emptied only if less than this share of it is in use.
-    private static final double SHARE = 0.85;
+    private static final double SHARE = 0.9;
 
     private static final long ROUND_BYTES_MIN = 64 << 20;
+
+    /// The effort while the allocator holds a tenth more than `maxmemory`, in percent of a processor's time.
+    private static final int URGENT_PERCENT = 80;
 
     private final Keyspace keyspace;
     private final Slab slab;
     private final KeyspaceConfig config;
-    private final Runnable givingStocksBack;
+    private final Runnable releaseCaches;
     private final Thread thread;
 
     private volatile boolean closed;
@@ -37,6 +41,10 @@ public final class Defragmenter implements AutoCloseable {
     private volatile Statistics statistics = Statistics.NONE;
     private volatile boolean sleeps;
     private volatile long sleepsUntilNs = System.nanoTime() + PERIOD_NS;
+
+    /// The wasted bytes after the last round.
+    private volatile long wasteLeftBytes;
+
     private long resumedNs;
     private int periods = 1;
 
@@ -50,13 +58,13 @@ public final class Defragmenter implements AutoCloseable {
         public static final Statistics NONE = new Statistics(0, 0, 0, 0, 0, 0, 0);
     }
 
-    /// @param givingStocksBack a task that makes other threads free their [cached memory][Access#releaseCachedBlocks()]
+    /// @param releaseCaches a task that makes other threads free their [cached memory][Access#releaseCachedBlocks()]
     ///     soon
-    public Defragmenter(Keyspace keyspace, Slab slab, KeyspaceConfig config, Runnable givingStocksBack) {
+    public Defragmenter(Keyspace keyspace, Slab slab, KeyspaceConfig config, Runnable releaseCaches) {
         this.keyspace = keyspace;
         this.slab = slab;
         this.config = config;
-        this.givingStocksBack = givingStocksBack;
+        this.releaseCaches = releaseCaches;
         this.thread = Thread.ofPlatform().name("defrag").daemon().unstarted(this::run);
     }
 
@@ -75,7 +83,9 @@ public final class Defragmenter implements AutoCloseable {
     /// Wakes the defragmenter's thread if too much memory is wasted. Called periodically by a thread that also runs
     /// other checks, because every additional thread that polls costs an idle process CPU time.
     public void wakeIfDue() {
-        if (sleeps && System.nanoTime() - sleepsUntilNs >= 0 && isDue()) {
+        wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
+        boolean hasMoreWaste = wasteBytes() - wasteLeftBytes >= config.defrag().ignoreBytes();
+        if (sleeps && (hasMoreWaste || System.nanoTime() - sleepsUntilNs >= 0) && isDue()) {
             LockSupport.unpark(thread);
         }
     }
@@ -89,11 +99,16 @@ public final class Defragmenter implements AutoCloseable {
                 while (isDue() && round()) {
                     periods = 1;
                 }
+                wasteLeftBytes = wasteBytes();
                 sleepsUntilNs = System.nanoTime() + PERIOD_NS * periods;
             }
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "Active defragmentation has failed and is off until a restart", e);
         }
+    }
+
+    private long wasteBytes() {
+        return slab.reserved() - slab.used();
     }
 
     private boolean isDue() {
@@ -102,7 +117,7 @@ public final class Defragmenter implements AutoCloseable {
 
     /// Empties some regions; returns whether that freed enough memory.
     boolean round() {
-        givingStocksBack.run();
+        releaseCaches.run();
         var access = keyspace.access();
         var freed = slab.cache();
         try {
@@ -125,6 +140,7 @@ public final class Defragmenter implements AutoCloseable {
                     });
                 }
             }
+            slab.discardEmptyRegions();
             if (!worthwhile) {
                 periods = Math.min(periods * 2, PERIODS_MAX);
             }
@@ -142,7 +158,7 @@ public final class Defragmenter implements AutoCloseable {
         if (worked < WORK_NS) {
             return;
         }
-        int percent = config.defrag().effortPercent(slab.used(), slab.reserved());
+        int percent = effortPercent();
         var before = statistics;
         statistics = new Statistics(
                 percent,
@@ -154,6 +170,12 @@ public final class Defragmenter implements AutoCloseable {
                 now - beganNs);
         LockSupport.parkNanos(this, worked * (100 - percent) / percent);
         resumedNs = System.nanoTime();
+    }
+
+    private int effortPercent() {
+        int percent = config.defrag().effortPercent(slab.used(), slab.reserved());
+        long limit = config.maxmemoryBytes();
+        return limit > 0 && slab.reserved() - limit > limit / 10 ? Math.max(percent, URGENT_PERCENT) : percent;
     }
 
     private void add(DefragWalk walk, long tookNs) {

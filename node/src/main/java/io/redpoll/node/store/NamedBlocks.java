@@ -16,7 +16,8 @@ import io.redpoll.proto.bytes.Slice;
 ///         8        fields of the user · name
 /// ```
 ///
-/// An empty list is 0 and needs no memory. Blocks never move. This class defines both layouts, except for the fields
+/// An empty list is 0 and needs no memory. Blocks move only between commands. This class defines both layouts, except
+/// for the fields
 /// that the calling class stores in a block.
 final class NamedBlocks {
     static final int HEADER_BYTES = 8;
@@ -133,6 +134,18 @@ final class NamedBlocks {
         Memory.move(place(list, index + 1), place(list, index), 8L * (count - index - 1));
         Memory.putInt(list, count - 1);
         return list;
+    }
+
+    /// Moves a list without its blocks, if it is in a region that is being emptied. Returns its address.
+    static long moveList(BlockMover mover, long list) {
+        return list == 0 ? 0 : mover.move(list, listBytes(list));
+    }
+
+    /// Like [#moveList(BlockMover, long)], for the block at an index.
+    static long move(BlockMover mover, long list, int index) {
+        long moved = mover.move(at(list, index), bytes(at(list, index)));
+        Memory.putLong(place(list, index), moved);
+        return moved;
     }
 
     /// Size of a list in bytes, without its blocks.

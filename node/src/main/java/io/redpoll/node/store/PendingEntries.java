@@ -38,6 +38,10 @@ public final class PendingEntries {
         Memory.putLong(record + COUNT, count);
     }
 
+    static void setConsumer(long record, long consumer) {
+        Memory.putLong(record, consumer);
+    }
+
     static long consumer(long record) {
         return Memory.getLong(record);
     }

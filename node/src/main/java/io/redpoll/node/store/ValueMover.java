@@ -5,10 +5,8 @@ import io.redpoll.proto.bytes.Memory;
 import java.util.function.LongConsumer;
 
 /// For defragmentation, moves the parts of a value that are stored outside its key's record: members and their tables,
-/// the trees of sorted sets, the chunks of lists. It works in steps, so that a large value does not block its slot for
-/// long.
-///
-/// Streams are not moved: their trimmed entries are adjacent, so the memory is returned anyway.
+/// the trees of sorted sets, the chunks of lists, and streams. It works in steps, so that a large value does not block
+/// its slot for long.
 final class ValueMover {
     /// How many blocks to check in one step.
     static final int STEP = 256;
@@ -21,6 +19,7 @@ final class ValueMover {
     private final SegmentedHashTable segments;
     private final MemberTree tree;
     private final ChunkChain chunks;
+    private final StreamMover streams;
     private final LongConsumer moveMember = this::moveMember;
     private final LongConsumer moveScored = this::moveScored;
     private long scoredHome;
@@ -30,6 +29,7 @@ final class ValueMover {
         this.segments = MemberTable.segments(cache);
         this.tree = new MemberTree(cache);
         this.chunks = new ChunkChain(cache);
+        this.streams = new StreamMover(cache, mover);
     }
 
     /// Moves a part of a value.
@@ -43,6 +43,7 @@ final class ValueMover {
             case Encoding.TABLE, Encoding.TIMED_TABLE -> table(value, position, moveMember);
             case Encoding.SKIPLIST -> scored(value, position);
             case Encoding.QUICKLIST -> chain(value, (int) position);
+            case Encoding.STREAM -> stream(value, position);
             default -> 0;
         };
     }
@@ -80,6 +81,13 @@ final class ValueMover {
         chunks.open(home, 0, 0);
         int next = chunks.move(mover, from, STEP);
         return next < CHUNKS_MAX ? next : 0;
+    }
+
+    private long stream(long root, long position) {
+        if (position == 0) {
+            streams.begin();
+        }
+        return streams.step(root) ? 1 : 0;
     }
 
     private void moveMember(long cell) {

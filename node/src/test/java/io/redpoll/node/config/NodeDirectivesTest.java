@@ -31,6 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NodeDirectivesTest {
     /// Directives whose default differs from Redis's, with our default.
     private static final Map<String, String> OWN_DEFAULTS = Map.of(
+            "activedefrag",
+            "yes",
             "active-defrag-ignore-bytes",
             Integer.toString(10 << 20),
             "cluster-node-timeout",

@@ -63,7 +63,7 @@ class DefragmenterTest {
 
             run(defragmenter(store));
 
-            long allowed = slab.usedExactly() * 13 / 10 + (20 << 20);
+            long allowed = slab.usedExactly() * 13 / 10 + (2 << 20);
             assertTrue(slab.reserved() < allowed, slab.reserved() + " held for " + slab.usedExactly());
             for (int i = 0; i < KEYS; i += 5) {
                 assertEquals(longValue(i), store.get(key(i)));
@@ -110,6 +110,123 @@ class DefragmenterTest {
             assertEquals(elements, elementsOf(store, elements.size()));
             assertEquals(inOrder(scores), membersOf(store));
         }
+    }
+
+    @Test
+    void regionsAreEmptiedAlthoughAnotherThreadFreesAndAllocates() throws Exception {
+        var random = new SplittableRandom(Seed.get());
+        try (var store = new TestStore(slab)) {
+            fillSparsely(store);
+            var defragmenter = defragmenter(store);
+            long before = slab.reserved();
+            var mover = Thread.ofPlatform().start(() -> run(defragmenter));
+            while (mover.isAlive()) {
+                int number = random.nextInt(KEYS / 5) * 5;
+                store.delete(key(number));
+                store.set(key(number), longValue(number));
+            }
+            assertTrue(slab.reserved() < before / 2, slab.reserved() + " bytes are left of " + before);
+        }
+    }
+
+    @Test
+    void snapshotHasEachKeyOnceAlthoughTheyMove() {
+        try (var store = new TestStore(slab)) {
+            fillSparsely(store);
+            var saved = new ArrayList<String>();
+            TestStore.OfStrings sink = (database, key, value, expiresAtMs, mark) -> saved.add(TestStore.text(value));
+            var snapshot = store.keyspace.cut(sink, () -> {});
+            var expected = new ArrayList<String>();
+            for (int i = 0; i < KEYS; i += 5) {
+                expected.add(longValue(i));
+                if (i % 3 == 0) {
+                    store.set(key(i), longValue(i + 1));
+                }
+            }
+            store.access.releaseCachedBlocks();
+            var defragmenter = defragmenter(store);
+            run(defragmenter);
+
+            assertTrue(snapshot.run(store.access));
+            assertTrue(defragmenter.statistics().keysMoved() > 0);
+            assertEquals(
+                    expected.stream().sorted().toList(), saved.stream().sorted().toList());
+        }
+    }
+
+    /// Leaves every fifth key.
+    private static void fillSparsely(TestStore store) {
+        for (int i = 0; i < KEYS; i++) {
+            store.set(key(i), longValue(i));
+        }
+        for (int i = 0; i < KEYS; i++) {
+            if (i % 5 != 0) {
+                store.delete(key(i));
+            }
+        }
+        store.access.releaseCachedBlocks();
+    }
+
+    @Test
+    void streamsMoveWithTheirGroups() {
+        try (var store = new TestStore(slab)) {
+            int streams = 1000;
+            for (int entry = 1; entry <= 200_000; entry++) {
+                // The first stream is large enough to be moved in steps.
+                addPendingEntry(store, key(entry % 10 == 0 ? 0 : entry / 10 % streams), entry);
+            }
+            var expected = new HashMap<String, List<String>>();
+            for (int i = 0; i < streams; i++) {
+                if (i % 10 == 0) {
+                    expected.put(key(i), contentOf(store, key(i)));
+                } else {
+                    store.delete(key(i));
+                }
+            }
+            store.access.releaseCachedBlocks();
+            assertTrue(slab.reserved() > 3 * slab.usedExactly(), "sparse at first: " + slab.reserved());
+
+            run(defragmenter(store));
+
+            assertTrue(slab.reserved() < 2 * slab.usedExactly(), slab.reserved() + " for " + slab.usedExactly());
+            expected.forEach((name, content) -> assertEquals(content, contentOf(store, name)));
+        }
+    }
+
+    private static void addPendingEntry(TestStore store, String name, int number) {
+        store.test(name, key -> {
+            var streams = store.access.streams();
+            if (!streams.claim(key)) {
+                streams.create();
+                streams.groups().create(store.slice("group"), StreamId.MIN, 0);
+            }
+            streams.append(new StreamId(number, 0), _ -> store.slice("x".repeat(60)), 0, 1);
+            var group = streams.content().group(0);
+            var owner = store.slice("consumer " + number % 3);
+            var consumer = group.consumer(owner);
+            consumer = consumer == null ? streams.groups().createConsumer(group, owner, number) : consumer;
+            streams.groups().deliver(group, consumer, number, 0, number, 1);
+            return true;
+        });
+    }
+
+    private static List<String> contentOf(TestStore store, String name) {
+        var found = new ArrayList<String>();
+        store.test(name, key -> {
+            var streams = store.access.streams();
+            assertTrue(streams.open(key));
+            for (var entries = streams.entries(StreamId.MIN, StreamId.MAX); entries.next(); ) {
+                found.add("entry " + entries.ms());
+            }
+            var group = streams.content().group(0);
+            for (int i = -1; i < group.consumers(); i++) {
+                for (var pending = i < 0 ? group.pending() : group.consumer(i).pending(); pending.next(); ) {
+                    found.add(pending.ms() + " " + pending.deliveredMs() + " " + TestStore.text(pending.consumer()));
+                }
+            }
+            return true;
+        });
+        return found;
     }
 
     private static void putScore(TestStore store, Map<String, Double> scores, String member, double score) {
