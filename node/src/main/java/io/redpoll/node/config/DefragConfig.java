@@ -17,14 +17,22 @@ public record DefragConfig(
     /// only one reference.
     public static final DefragConfig DEFAULT = new DefragConfig(true, 10L << 20, 10, 100, 1, 25);
 
+    /// Replaces the default of `cycleMaxPercent` while the allocator holds a tenth more than `maxmemory`.
+    private static final int URGENT_PERCENT = 80;
+
     /// Whether there is enough waste to start.
     public boolean isDue(long usedBytes, long reservedBytes) {
         long waste = reservedBytes - usedBytes;
         return active && waste >= ignoreBytes && percent(waste, usedBytes) >= lowerPercent;
     }
 
-    /// Percent of one processor's time, in proportion to the waste.
-    public int effortPercent(long usedBytes, long reservedBytes) {
+    /// Percent of one processor's time, in proportion to the waste. Far above `maxmemory`, it is the maximum.
+    ///
+    /// @param maxmemoryBytes 0 for no limit
+    public int effortPercent(long usedBytes, long reservedBytes, long maxmemoryBytes) {
+        if (maxmemoryBytes > 0 && reservedBytes - maxmemoryBytes > maxmemoryBytes / 10) {
+            return cycleMaxPercent == DEFAULT.cycleMaxPercent ? URGENT_PERCENT : cycleMaxPercent;
+        }
         double waste = percent(reservedBytes - usedBytes, usedBytes);
         double share = upperPercent <= lowerPercent ? 1 : (waste - lowerPercent) / (upperPercent - lowerPercent);
         int percent = (int) (cycleMinPercent + Math.clamp(share, 0, 1) * (cycleMaxPercent - cycleMinPercent));

@@ -11,9 +11,8 @@ import java.util.logging.Logger;
 ///
 /// It has its own thread, which sleeps until [#wakeIfDue()] finds too much waste. It then empties the regions with the
 /// least data, only a few at a time, so that little extra memory is needed meanwhile. It spends no more than the
-/// configured percentage of a processor's time, unless the waste takes the process far above `maxmemory`. If a round
-/// frees little memory, the remaining data probably cannot be moved. The pause before the next round is then doubled,
-/// up to a limit, but ends if there is more waste.
+/// configured percentage of a processor's time. If a round frees little memory, the remaining data probably cannot be
+/// moved. The pause before the next round is then doubled, up to a limit, but ends if there is more waste.
 public final class Defragmenter implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Defragmenter.class.getName());
     private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
@@ -26,9 +25,6 @@ public final class Defragmenter implements AutoCloseable {
     private static final double SHARE = 0.9;
 
     private static final long ROUND_BYTES_MIN = 64 << 20;
-
-    /// The effort while the allocator holds a tenth more than `maxmemory`, in percent of a processor's time.
-    private static final int URGENT_PERCENT = 80;
 
     private final Keyspace keyspace;
     private final Slab slab;
@@ -158,7 +154,7 @@ public final class Defragmenter implements AutoCloseable {
         if (worked < WORK_NS) {
             return;
         }
-        int percent = effortPercent();
+        int percent = config.defrag().effortPercent(slab.used(), slab.reserved(), config.maxmemoryBytes());
         var before = statistics;
         statistics = new Statistics(
                 percent,
@@ -170,12 +166,6 @@ public final class Defragmenter implements AutoCloseable {
                 now - beganNs);
         LockSupport.parkNanos(this, worked * (100 - percent) / percent);
         resumedNs = System.nanoTime();
-    }
-
-    private int effortPercent() {
-        int percent = config.defrag().effortPercent(slab.used(), slab.reserved());
-        long limit = config.maxmemoryBytes();
-        return limit > 0 && slab.reserved() - limit > limit / 10 ? Math.max(percent, URGENT_PERCENT) : percent;
     }
 
     private void add(DefragWalk walk, long tookNs) {
