@@ -11,8 +11,9 @@ import java.util.logging.Logger;
 ///
 /// It has its own thread, which sleeps until [#wakeIfDue()] finds too much waste. It then empties the regions with the
 /// least data, only a few at a time, so that little extra memory is needed meanwhile. It spends no more than the
-/// configured percentage of a processor's time. If a round frees little memory, the remaining data probably cannot be
-/// moved. The pause before the next round is then doubled, up to a limit, but ends if there is more waste.
+/// configured percentage of a processor's time, unless the waste takes the process far above `maxmemory`. If a round
+/// frees little memory, the remaining data probably cannot be moved. The pause before the next round is then doubled,
+/// up to a limit, but ends if there is more waste.
 public final class Defragmenter implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Defragmenter.class.getName());
     private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
