@@ -48,6 +48,11 @@ public final class KeyCommandWriter implements SnapshotSink {
     @Override
     public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
         ElementCommandWriter.write(key, value, text, between);
+        expiry(key, expiresAtMs, text);
+    }
+
+    /// Writes a PEXPIREAT, unless the time is [Strings#NO_EXPIRY].
+    static void expiry(Slice key, long expiresAtMs, RespWriter text) {
         if (expiresAtMs != Strings.NO_EXPIRY) {
             text.array(3);
             text.bulk(PEXPIREAT);

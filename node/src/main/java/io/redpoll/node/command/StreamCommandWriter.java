@@ -2,6 +2,7 @@ package io.redpoll.node.command;
 
 import io.redpoll.node.store.PendingEntries;
 import io.redpoll.node.store.StreamContent;
+import io.redpoll.node.store.StreamEntries;
 import io.redpoll.node.store.StreamGroup;
 import io.redpoll.node.store.StreamProducers;
 import io.redpoll.proto.bytes.Slice;
@@ -24,15 +25,25 @@ final class StreamCommandWriter {
         }
         for (var entries = stream.entries(); entries.next(); ) {
             between.run();
-            text.array(3 + 2 * entries.fields());
-            text.bulk(XADD);
-            text.bulk(key);
-            text.bulk(entries.idText());
-            while (entries.nextField()) {
-                text.bulk(entries.field());
-                text.bulk(entries.value());
-            }
+            entry(key, entries, text);
         }
+        metadata(key, stream, text, between);
+    }
+
+    /// Writes the current entry.
+    static void entry(Slice key, StreamEntries entries, RespWriter text) {
+        text.array(3 + 2 * entries.fields());
+        text.bulk(XADD);
+        text.bulk(key);
+        text.bulk(entries.idText());
+        while (entries.nextField()) {
+            text.bulk(entries.field());
+            text.bulk(entries.value());
+        }
+    }
+
+    /// Writes all that follows the entries.
+    static void metadata(Slice key, StreamContent stream, RespWriter text, Runnable between) {
         text.array(7);
         text.bulk(XSETID);
         text.bulk(key);

@@ -6,6 +6,7 @@ import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.command.PartialCopy;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.Reader;
@@ -24,13 +25,14 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /// Reads the journal while slots are copied, and selects the commands that bring the copy up to date. Used by one
 /// thread.
 ///
 /// The copy is made in parts, each at another position of the journal. A command is passed on if all its keys were
 /// copied before it ran. If none was, the copy will include its effect. If only some were, the target could not repeat
-/// it, so these keys become *stale*, and must be copied again.
+/// it, so these keys become *stale*, and must be copied again. A [PartialCopy] decides about the commands on its key.
 final class SlotChanges implements AutoCloseable {
     private static final int BATCH_BYTES = 128 << 10;
     private static final long UNPUBLISHED_WAIT_NS = 50_000;
@@ -64,6 +66,9 @@ final class SlotChanges implements AutoCloseable {
 
     private long hashEnd;
 
+    /// The large value that is partly copied. Its key counts as stale until the copy is complete.
+    private @Nullable PartialCopy partial;
+
     /// Starts at the end of the journal, and activates it.
     ///
     /// @throws IOException if the journal is being reset
@@ -95,6 +100,14 @@ final class SlotChanges implements AutoCloseable {
     /// Notes that a stale or omitted key was copied. Its slot is still locked.
     void copied(byte[] key) {
         parts.add(new Part(journal.end(), () -> staleBytes -= stale.remove(key) ? KEY_BYTES + key.length : 0));
+    }
+
+    /// Notes that a part of an omitted key was copied. Its slot is still locked, and all its records have been read.
+    void copiedPart(PartialCopy copy) {
+        partial = copy.isOver() ? null : copy;
+        if (copy.isComplete()) {
+            copied(copy.key().toBytes());
+        }
     }
 
     private void addStale(byte[] key) {
@@ -172,6 +185,11 @@ final class SlotChanges implements AutoCloseable {
         }
         boolean isRepeatable = true;
         command.findKeys(request, positions);
+        for (int i = 0; i < positions.count() && partial != null; i++) {
+            if (partial.key().sameAs(request.at(positions.at(i))) && partial.follow(command, request)) {
+                return true;
+            }
+        }
         for (int i = 0; i < positions.count() && isRepeatable; i++) {
             isRepeatable = isCurrent(request.at(positions.at(i)));
         }

@@ -11,6 +11,7 @@ import io.redpoll.node.dispatch.LongCommands;
 import io.redpoll.node.store.Access;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.NativeBytes;
+import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -79,21 +80,21 @@ final class SlotSender implements AutoCloseable {
     void send(int slot) throws IOException, InterruptedException {
         long position = 0;
         do {
-            List<byte[]> postponed;
+            var selection = new KeySelection(position, pieces);
             var stay = hold(slot);
             try {
-                pieces.skipBelow(position);
                 do {
-                    position = access.keys().show(slot, position, pieces);
-                } while (position != 0 && !pieces.isFull());
-                pieces.skipBelow(0);
-                postponed = pieces.takePostponed();
-                changes.copied(slot, position, postponed);
+                    position = access.keys().show(slot, position, selection);
+                } while (position != 0 && !selection.isFull());
+                changes.copied(slot, position, selection.omitted());
             } finally {
                 release(slot, stay);
             }
             passIfFull(limit);
-            sendEach(postponed, limit);
+            sendEach(selection.postponed(), limit);
+            for (var name : selection.large()) {
+                sendInParts(slot, name);
+            }
             sendJournal();
             if (changes.hasManyStaleKeys()) {
                 sendEach(changes.staleKeys(), unlimited);
@@ -137,6 +138,28 @@ final class SlotSender implements AutoCloseable {
                 release(slot, stay);
             }
             passIfFull(withLimit);
+        }
+    }
+
+    /// Copies a large value, and unlocks its slot between the parts. If the copy breaks, the key stays stale.
+    private void sendInParts(int slot, byte[] name) throws IOException, InterruptedException {
+        var copy = pieces.partialCopy(Slice.of(name), access);
+        pieces.unlink(name);
+        while (!copy.isOver()) {
+            sendJournal();
+            var stay = hold(slot);
+            try {
+                // A part contains the effects of all earlier commands, so it must follow them.
+                long end = dispatch.journal().end();
+                while (changes.read(end, pieces)) {
+                    requireNotCancelled();
+                }
+                copy.writePart();
+                changes.copiedPart(copy);
+            } finally {
+                release(slot, stay);
+            }
+            passIfFull(copy.isCatchingUp() ? unlimited : limit);
         }
     }
 

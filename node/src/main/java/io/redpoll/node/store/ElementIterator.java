@@ -3,6 +3,7 @@ package io.redpoll.node.store;
 import io.redpoll.proto.bytes.Doubles;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Iterates once over all elements of a value: the fields of a hash, the members of a set, a list from its head to its
@@ -11,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// The value must not change meanwhile: the slot stays locked. The object is reused, by one thread at a time. Each
 /// element is valid until the next one.
 public final class ElementIterator {
+
+    /// How many members or chunks are measured to estimate the size of a value.
+    public static final int SAMPLES = 16;
     private final ListpackText names = new ListpackText();
     private final ListpackText values = new ListpackText();
     private final Slice view = new Slice();
@@ -41,6 +45,10 @@ public final class ElementIterator {
     private long cellsEnd;
     private long position;
 
+    // The limits of a part: the records of a table's members, or the number of a list's elements that are left.
+    private long @Nullable [] part;
+    private long left;
+
     /// Starts an iteration before the first element of a value. Includes expired fields.
     ///
     /// @param kind the type and encoding, see [Encoding]
@@ -59,6 +67,8 @@ public final class ElementIterator {
         type = Encoding.type(kind);
         encoding = Encoding.of(kind);
         begun = false;
+        part = null;
+        left = Long.MAX_VALUE;
         at = value;
         switch (encoding) {
             case Encoding.LISTPACK -> count = Listpack.count(value) / step();
@@ -96,9 +106,53 @@ public final class ElementIterator {
         position = 0;
     }
 
-    /// Begins before the first element again.
+    /// Begins before the first element again. A [part][#limitToPart(long, int)] of a table stays in effect.
     public void restart() {
-        open(Encoding.kind(type, encoding), value, nowMs);
+        if (part == null) {
+            open(Encoding.kind(type, encoding), value, nowMs);
+        } else {
+            index = -1;
+        }
+    }
+
+    /// An estimate of the value's memory in bytes; 0 if it is [packed][#packed()].
+    public long externalBytes() {
+        return ExternalValues.bytes(encoding, value, SAMPLES);
+    }
+
+    /// Limits the iteration, which has not begun, to some elements. The value must be neither [packed][#packed()] nor a
+    /// stream, and may change between two parts. A list is divided by index. Other values are divided by the hashes of
+    /// their members' names, so no member changes its part.
+    ///
+    /// @param from 0 for the first part, then the result of the previous call
+    /// @param bytes the part ends soon after its elements have this size
+    /// @return where the next part begins; 0 if this is the last one
+    public long limitToPart(long from, int bytes) {
+        return encoding == Encoding.QUICKLIST ? limitList(from, bytes) : limitTable(from, bytes);
+    }
+
+    private long limitList(long from, int bytes) {
+        left = 0;
+        boolean hasMore = list.seek(from);
+        for (long size = 0; hasMore && size < bytes; hasMore = list.next()) {
+            size += Long.BYTES + names.of(list.entry).length();
+            left++;
+        }
+        begun = from > 0 && list.seek(from - 1);
+        return hasMore ? from + left : 0;
+    }
+
+    private long limitTable(long from, int bytes) {
+        var records = LongStream.builder();
+        long[] size = {0};
+        long next = new SegmentScan().step(MemberTable.root(value), from, 1, record -> {
+            records.add(record);
+            size[0] += MemberRecord.bytes(record);
+            return size[0] >= bytes;
+        });
+        part = records.build().toArray();
+        index = -1;
+        return next;
     }
 
     /// The type of the value, one of the numbers in [Type].
@@ -146,8 +200,12 @@ public final class ElementIterator {
         if (encoding == Encoding.INTSET) {
             return ++index < count;
         }
+        if (part != null) {
+            at = ++index < part.length ? part[index] : 0;
+            return at != 0;
+        }
         if (encoding == Encoding.QUICKLIST) {
-            boolean found = begun ? list.next() : list.begin(true);
+            boolean found = left-- > 0 && (begun ? list.next() : list.begin(true));
             begun = true;
             at = list.entry;
             return found;

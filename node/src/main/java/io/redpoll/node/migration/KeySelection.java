@@ -1,0 +1,78 @@
+package io.redpoll.node.migration;
+
+import io.redpoll.node.store.ElementIterator;
+import io.redpoll.node.store.SnapshotSink;
+import io.redpoll.proto.bytes.Slice;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Selects the keys that a migration copies while it locks their slot once.
+///
+/// Nothing can be sent during that time. To limit the memory and the time, only the names of large values are kept, and
+/// of all keys once the buffer is full. The caller copies these keys later.
+final class KeySelection implements SnapshotSink {
+
+    /// A key with a longer name is never omitted, because the names are kept in the heap.
+    private static final int NAME_BYTES_MAX = 1 << 10;
+
+    private static final int SMALL_VALUE_BYTES_MAX = 1 << 20;
+
+    private final long hashMin;
+    private final MigrationBuffer buffer;
+    private final List<byte[]> postponed = new ArrayList<>();
+    private final List<byte[]> large = new ArrayList<>();
+
+    /// @param hashMin keys with a lower hash, unsigned, are skipped, because they were selected before
+    KeySelection(long hashMin, MigrationBuffer buffer) {
+        this.hashMin = hashMin;
+        this.buffer = buffer;
+    }
+
+    @Override
+    public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+        if (isNew(key) && !omits(key, value.length())) {
+            buffer.string(database, key, value, expiresAtMs, mark);
+        }
+    }
+
+    @Override
+    public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+        if (isNew(key) && !omits(key, value.externalBytes())) {
+            buffer.elements(database, key, value, expiresAtMs, mark);
+        }
+    }
+
+    private boolean isNew(Slice key) {
+        return hashMin == 0 || Long.compareUnsigned(key.hash(), hashMin) >= 0;
+    }
+
+    private boolean omits(Slice key, long valueBytes) {
+        boolean isLarge = valueBytes > SMALL_VALUE_BYTES_MAX;
+        boolean omits = (isLarge || buffer.isFull()) && key.length() <= NAME_BYTES_MAX;
+        if (omits) {
+            (isLarge ? large : postponed).add(key.toBytes());
+        }
+        return omits;
+    }
+
+    @Override
+    public boolean isFull() {
+        return buffer.isFull() || !large.isEmpty();
+    }
+
+    /// The keys with small values for which the buffer had no room.
+    List<byte[]> postponed() {
+        return postponed;
+    }
+
+    /// The keys whose values should be copied in parts.
+    List<byte[]> large() {
+        return large;
+    }
+
+    /// All keys that were not added to the buffer.
+    List<byte[]> omitted() {
+        return Stream.concat(postponed.stream(), large.stream()).toList();
+    }
+}
