@@ -185,25 +185,24 @@ public final class PartialCopy {
     }
 
     private boolean followTable(String name, Arguments arguments) {
-        boolean isByMember =
-                switch (name) {
-                    case "hset", "hmset", "hsetnx", "hdel", "hincrby", "hpexpireat", "hpersist" -> type == Type.HASH;
-                    case "hsetex" -> type == Type.HASH && !has(arguments, "fnx") && !has(arguments, "fxx");
-                    case "sadd", "srem" -> type == Type.SET;
-                    case "zadd", "zincrby", "zrem" -> type == Type.SORTED_SET;
-                    default -> false;
-                };
+        boolean isByMember = switch (name) {
+            case "hset", "hmset", "hsetnx", "hdel", "hincrby", "hpexpireat", "hpersist" -> type == Type.HASH;
+            case "hsetex" -> type == Type.HASH && !has(arguments, "fnx") && !has(arguments, "fxx");
+            case "sadd", "srem" -> type == Type.SET;
+            case "zadd", "zincrby", "zrem" -> type == Type.SORTED_SET;
+            default -> false;
+        };
         return isByMember || breakCopy();
     }
 
     /// The target has the head of the list. Neither that nor the rest may become empty.
     private boolean followList(String name, Arguments arguments) {
-        long added =
-                switch (name) {
-                    case "lpush", "lpushx", "rpush", "rpushx" -> arguments.count() - 2;
-                    case "lpop", "rpop" -> arguments.count() == 2 ? -1 : -arguments.at(2).toLong();
-                    default -> 0;
-                };
+        long added = switch (name) {
+            case "lpush", "lpushx", "rpush", "rpushx" -> arguments.count() - 2;
+            case "lpop", "rpop" ->
+                arguments.count() == 2 ? -1 : -arguments.at(2).toLong();
+            default -> 0;
+        };
         boolean isAtHead = name.startsWith("l");
         position += isAtHead ? added : 0;
         remaining += isAtHead ? 0 : added;
@@ -222,7 +221,8 @@ public final class PartialCopy {
     }
 
     private static boolean has(Arguments arguments, String word) {
-        return IntStream.range(2, arguments.count()).anyMatch(i -> arguments.at(i).is(word));
+        return IntStream.range(2, arguments.count())
+                .anyMatch(i -> arguments.at(i).is(word));
     }
 
     /// Returns false, because the target need not run any further command.

@@ -11,8 +11,6 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 

@@ -120,9 +120,9 @@ public final class ElementIterator {
         return ExternalValues.bytes(encoding, value, SAMPLES);
     }
 
-    /// Limits the iteration, which has not begun, to some elements. The value must be neither [packed][#packed()] nor a
-    /// stream, and may change between two parts. A list is divided by index. Other values are divided by the hashes of
-    /// their members' names, so no member changes its part.
+    /// Limits the iteration to some elements, before it begins. The value must not be packed or a stream.
+    /// It may change between two parts. A list is divided by index. Other values are divided by the hashes
+    /// of their members' names, so no member changes its part.
     ///
     /// @param from 0 for the first part, then the result of the previous call
     /// @param bytes the part ends soon after its elements have this size
