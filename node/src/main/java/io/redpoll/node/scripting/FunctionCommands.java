@@ -128,7 +128,9 @@ public final class FunctionCommands implements Family {
         }
         int keys = ScriptArguments.keys(call);
         ScriptArguments.requireRoom(call, memoryMax.getAsLong());
-        functions.requireShare(library);
+        if (library.memory().isEmpty()) {
+            throw CommandException.error("library " + library.name() + " uses too much memory: load it again");
+        }
         scripts.run(call, function.name(), function.flags(), mustRead, function.history(), new Scripts.Body() {
             @Override
             public boolean isFunction() {
@@ -154,12 +156,12 @@ public final class FunctionCommands implements Family {
             public void end(LuaRun run) {
                 boolean isCounted;
                 try {
-                    isCounted = library.memory().ran(run);
+                    isCounted = library.memory().ran(run, functions.uncountedBytesMax());
                 } finally {
                     library.turn().unlock();
                 }
                 if (isCounted) {
-                    functions.updateMemoryState();
+                    functions.enforceLimit();
                 }
             }
 
@@ -193,13 +195,15 @@ public final class FunctionCommands implements Family {
             mayReplace = true;
         }
         call.expect(Long.MAX_VALUE); // a library's text is a program, and may take long
-        var library = load(call.at(call.count() - 1).toBytes(ScriptCache.TEXT_BYTES_MAX));
+        var library = load(call.at(call.count() - 1).toBytes(ScriptCache.TEXT_BYTES_MAX), call.isFromServer());
         boolean replaces = mayReplace;
         return running -> add(running, library, replaces);
     }
 
     private void add(Call call, FunctionLibrary library, boolean mayReplace) {
-        functions.requireRoomFor(List.of(library), false);
+        if (!call.isFromServer()) {
+            functions.requireRoomFor(List.of(library), false);
+        }
         functions.add(library, mayReplace);
         var journal = call.journalAs(4);
         journal.bulk("FUNCTION");
@@ -214,7 +218,7 @@ public final class FunctionCommands implements Family {
     ///
     /// @throws CommandException if the text is not a library
     public void restore(byte[] text) {
-        functions.add(load(text), true);
+        functions.add(load(text, true), true);
     }
 
     /// Compiles libraries that will replace all others.
@@ -222,12 +226,15 @@ public final class FunctionCommands implements Family {
     /// @return a task that replaces them
     /// @throws CommandException if a text is not a library
     public Runnable replacement(List<byte[]> texts) {
-        var libraries = texts.stream().map(this::load).toList();
+        var libraries = texts.stream().map(text -> load(text, true)).toList();
         return () -> functions.replaceAll(libraries);
     }
 
-    private FunctionLibrary load(byte[] text) {
-        return LibraryLoader.load(LuaString.wrap(text), scripts.engine(), memoryMax.getAsLong(), timer);
+    /// @param wasAccepted whether a master has accepted the library before. Then there is no time limit, because a
+    ///     busy machine must not make a node refuse its files or its master's data
+    private FunctionLibrary load(byte[] text, boolean wasAccepted) {
+        return LibraryLoader.load(
+                LuaString.wrap(text), scripts.engine(), memoryMax.getAsLong(), wasAccepted ? null : timer);
     }
 
     final Command functionDelete = writes("function|delete library-name", NOSCRIPT)
@@ -296,7 +303,7 @@ public final class FunctionCommands implements Family {
         var libraries = new ArrayList<FunctionLibrary>();
         long[] heapBytes = {0};
         parser.accept(call.at(2), text -> {
-            var library = load(text.toBytes(ScriptCache.TEXT_BYTES_MAX));
+            var library = load(text.toBytes(ScriptCache.TEXT_BYTES_MAX), call.isFromServer());
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
             Functions.requireRoom(heapBytes[0]);
@@ -305,7 +312,9 @@ public final class FunctionCommands implements Family {
     }
 
     private void restore(Call call, List<FunctionLibrary> libraries, boolean flushes, boolean replaces) {
-        functions.requireRoomFor(libraries, flushes);
+        if (!call.isFromServer()) {
+            functions.requireRoomFor(libraries, flushes);
+        }
         if (flushes) {
             functions.replaceAll(libraries);
         } else {

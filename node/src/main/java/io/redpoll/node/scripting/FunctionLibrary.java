@@ -1,9 +1,12 @@
 package io.redpoll.node.scripting;
 
 import io.redpoll.lua.CapturedVariables;
+import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaFunction;
 import io.redpoll.lua.LuaString;
 import io.redpoll.node.command.ScriptFlags;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +25,15 @@ record FunctionLibrary(
         ReentrantLock turn,
         LibraryMemory memory,
         CapturedVariables variables) {
+    /// A copy without code and variables, which can be listed and saved, but not called.
+    FunctionLibrary unloaded() {
+        var entries = new LinkedHashMap<>(functions);
+        entries.replaceAll((_, function) -> new Function(
+                function.name, new HostFunction(_ -> {}), function.flags, function.description, function.history));
+        return new FunctionLibrary(
+                name, code, entries, turn, memory.withoutFunctions(), new CapturedVariables(List.of()));
+    }
+
     /// @param description null if it has none
     record Function(
             String name,

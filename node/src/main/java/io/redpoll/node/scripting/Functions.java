@@ -2,6 +2,7 @@ package io.redpoll.node.scripting;
 
 import io.redpoll.node.command.CommandException;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,18 +11,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The libraries that were loaded, and their functions by name. Read by any thread; changed by a thread that holds
-/// every slot's lock.
+/// every slot's lock, except that any call of a function may unload a library.
 public final class Functions {
     private record Loaded(Map<String, FunctionLibrary> libraries, Map<String, FunctionLibrary> byFunction) {}
 
     /// The heap memory that all libraries together may use.
-    private static final long HEAP_BYTES_MAX =
-            Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 8);
+    static final long HEAP_BYTES_MAX = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 8);
 
     private static final int LIBRARY_HEAP_BYTES = 2048;
+    private static final int UNCOUNTED_BYTES_MAX = 1 << 20;
 
     private volatile Loaded loaded = new Loaded(Map.of(), Map.of());
-    private volatile boolean isFull;
 
     /// @param replacesAll whether all present libraries will be removed; otherwise only those with the same names
     /// @throws CommandException if there is not enough memory for libraries that a client adds
@@ -46,18 +46,25 @@ public final class Functions {
         return LIBRARY_HEAP_BYTES + library.code().length() + library.memory().bytes();
     }
 
-    /// Called when the memory of a library was measured again, or when one was removed.
-    void updateMemoryState() {
-        isFull = heapBytes(loaded.libraries.values()) > HEAP_BYTES_MAX;
+    /// How much the calls of one library may allocate before its memory is measured again.
+    long uncountedBytesMax() {
+        return Math.min(UNCOUNTED_BYTES_MAX, HEAP_BYTES_MAX / 4 / Math.max(1, libraryCount()));
     }
 
-    /// Refuses calls to a library that uses more than an equal share of the memory limit, as long as all libraries
-    /// together use too much.
-    ///
-    /// @throws CommandException if this library is over its share
-    void requireShare(FunctionLibrary library) {
-        if (isFull && library.memory().bytes() > HEAP_BYTES_MAX / Math.max(1, libraryCount())) {
-            throw CommandException.error("library " + library.name() + " uses too much memory: load it again");
+    /// Called when the memory of a library was measured again. If the libraries use too much together, those with more
+    /// than an equal share are unloaded, the largest first.
+    synchronized void enforceLimit() {
+        long excess = heapBytes(libraries()) - HEAP_BYTES_MAX;
+        while (excess > 0) {
+            var largest = libraries().stream()
+                    .filter(library -> !library.memory().isEmpty())
+                    .max(Comparator.comparingLong(Functions::heapBytes))
+                    .filter(library -> library.memory().bytes() > HEAP_BYTES_MAX / libraryCount());
+            if (largest.isEmpty()) {
+                return;
+            }
+            change(List.of(largest.get().unloaded()), List.of(), true);
+            excess = heapBytes(libraries()) - HEAP_BYTES_MAX;
         }
     }
 
@@ -106,12 +113,10 @@ public final class Functions {
             }
         }
         loaded = new Loaded(libraries, byFunction);
-        updateMemoryState();
     }
 
     public synchronized void clear() {
         loaded = new Loaded(Map.of(), Map.of());
-        isFull = false;
     }
 
     Collection<FunctionLibrary> libraries() {

@@ -13,7 +13,6 @@ import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.ScriptFlags;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -30,6 +29,9 @@ final class LibraryLoader {
     /// The time limit for loading a library, as in Redis (functions.c).
     private static final long LOAD_MS_MAX = 500;
 
+    /// The approximate heap memory of a function's entry, without its texts and its code.
+    private static final int ENTRY_HEAP_BYTES = 400;
+
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_]+");
     private static final String NAME_RULE =
             " can only contain letters, numbers, or underscores(_) and must be at least one character long";
@@ -38,9 +40,13 @@ final class LibraryLoader {
     private final Map<String, FunctionLibrary.Function> functions = new LinkedHashMap<>();
     private boolean isOpen = true;
 
-    /// @param timer stops the library's code if loading takes too long
+    /// The heap memory of the registered functions' entries, with their names and descriptions.
+    private long entryBytes;
+
+    /// @param timer stops the library's code if loading takes too long; null for no time limit
     /// @throws CommandException if the text is not a library
-    static FunctionLibrary load(LuaString text, ScriptEngine engine, long memoryMax, ScheduledExecutorService timer) {
+    static FunctionLibrary load(
+            LuaString text, ScriptEngine engine, long memoryMax, @Nullable ScheduledExecutorService timer) {
         int end = 0;
         while (end < text.length() && text.byteAt(end) != '\n') {
             end++;
@@ -92,7 +98,7 @@ final class LibraryLoader {
             LuaString body,
             ScriptEngine engine,
             long memoryMax,
-            ScheduledExecutorService timer) {
+            @Nullable ScheduledExecutorService timer) {
         LuaCode code;
         try {
             code = LuaCode.compile(body, "@user_function");
@@ -100,7 +106,7 @@ final class LibraryLoader {
             throw CommandException.error("Error compiling function: " + error.text());
         }
         var run = engine.loadingRun(memoryMax, new HostFunction(this::register));
-        var end = timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
+        var end = timer == null ? null : timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
         try {
             run.call(run.load(code));
         } catch (LuaError error) {
@@ -108,7 +114,9 @@ final class LibraryLoader {
         } catch (LuaStopped stopped) {
             throw CommandException.error("Error registering functions: FUNCTION LOAD timeout");
         } finally {
-            end.cancel(false);
+            if (end != null) {
+                end.cancel(false);
+            }
             isOpen = false;
         }
         if (functions.isEmpty()) {
@@ -117,7 +125,12 @@ final class LibraryLoader {
         var bodies =
                 functions.values().stream().map(FunctionLibrary.Function::body).toList();
         return new FunctionLibrary(
-                name, text, functions, new ReentrantLock(), new LibraryMemory(bodies), new CapturedVariables(bodies));
+                name,
+                text,
+                functions,
+                new ReentrantLock(),
+                new LibraryMemory(bodies, entryBytes),
+                new CapturedVariables(bodies));
     }
 
     private void register(HostCall call) {
@@ -136,7 +149,7 @@ final class LibraryLoader {
         }
     }
 
-    private static FunctionLibrary.Function positional(HostCall call) {
+    private FunctionLibrary.Function positional(HostCall call) {
         var name = LuaNumbers.asString(call.at(1));
         if (name == null) {
             throw raise(call, "first argument to " + REGISTER + " must be a string");
@@ -144,10 +157,10 @@ final class LibraryLoader {
         if (!(call.at(2) instanceof LuaFunction body)) {
             throw raise(call, "second argument to " + REGISTER + " must be a function");
         }
-        return new FunctionLibrary.Function(name.toString(), body, ScriptFlags.NONE, null, new ScriptHistory());
+        return entry(call, name, body, ScriptFlags.NONE, null);
     }
 
-    private static FunctionLibrary.Function named(HostCall call) {
+    private FunctionLibrary.Function named(HostCall call) {
         if (!(call.at(1) instanceof LuaTable given)) {
             throw raise(
                     call,
@@ -163,7 +176,7 @@ final class LibraryLoader {
                 throw raise(call, "named argument key given to " + REGISTER + " is not a string");
             }
             var value = given.valueAt(slot);
-            switch (key.toString()) {
+            switch (ScriptEngine.latin(key)) {
                 case "function_name" -> name = string(call, key, value);
                 case "description" -> description = string(call, key, value);
                 case "callback" -> {
@@ -182,6 +195,17 @@ final class LibraryLoader {
         if (body == null) {
             throw raise(call, REGISTER + " must get a callback argument");
         }
+        return entry(call, name, body, flags, description);
+    }
+
+    private FunctionLibrary.Function entry(
+            HostCall call, LuaString name, LuaFunction body, ScriptFlags flags, @Nullable LuaString description) {
+        // A name is also kept in lower case, and a description may need two bytes for each character.
+        long bytes = ENTRY_HEAP_BYTES + 2L * name.length() + (description == null ? 0 : 2L * description.length());
+        if (entryBytes + bytes > Functions.HEAP_BYTES_MAX) {
+            throw raise(call, "the functions' names and descriptions take too much memory");
+        }
+        entryBytes += bytes;
         return new FunctionLibrary.Function(
                 name.toString(), body, flags, description == null ? null : description.toString(), new ScriptHistory());
     }
@@ -197,17 +221,13 @@ final class LibraryLoader {
         if (!(value instanceof LuaTable table)) {
             throw raise(call, "flags argument to " + REGISTER + " must be a table representing function flags");
         }
-        var words = new ArrayList<String>();
-        for (var word = table.get(1); word != null; word = table.get(words.size() + 1)) {
-            if (!(word instanceof LuaString text)) {
+        var flags = ScriptFlags.NONE;
+        for (int i = 1; table.get(i) != null; i++) {
+            if (!(table.get(i) instanceof LuaString word)) {
                 throw raise(call, "unknown flag given");
             }
-            words.add(text.toString());
-        }
-        var flags = ScriptFlags.NONE;
-        for (var word : words) {
             try {
-                flags = flags.with(word);
+                flags = flags.with(ScriptEngine.latin(word));
             } catch (IllegalArgumentException unknown) {
                 throw raise(call, "unknown flag given");
             }

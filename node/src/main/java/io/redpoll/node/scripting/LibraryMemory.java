@@ -7,16 +7,26 @@ import java.util.List;
 /// The heap memory of a library: its code and the variables that its functions share, which each call may enlarge.
 /// Changed by the thread that holds the library's lock; any thread may read it.
 final class LibraryMemory {
-    /// The library is measured again after its calls have allocated this much, including garbage.
-    private static final int UNCOUNTED_BYTES_MAX = 1024 * 1024;
-
+    private final long entryBytes;
     private final List<LuaFunction> functions;
     private long uncounted;
     private volatile long bytes;
 
-    LibraryMemory(List<LuaFunction> functions) {
+    /// @param entryBytes the memory of the functions' names and descriptions
+    LibraryMemory(List<LuaFunction> functions, long entryBytes) {
         this.functions = functions;
-        this.bytes = LuaRun.memoryOf(functions);
+        this.entryBytes = entryBytes;
+        this.bytes = entryBytes + LuaRun.memoryOf(functions);
+    }
+
+    /// Whether the library was [unloaded][FunctionLibrary#unloaded()].
+    boolean isEmpty() {
+        return functions.isEmpty();
+    }
+
+    /// The memory that remains if the library is unloaded.
+    LibraryMemory withoutFunctions() {
+        return new LibraryMemory(List.of(), entryBytes);
     }
 
     /// The result of the last measurement.
@@ -26,14 +36,15 @@ final class LibraryMemory {
 
     /// Called after a function has run.
     ///
+    /// @param uncountedMax how much its calls may allocate, including garbage, before it is measured again
     /// @return whether the memory was measured again
-    boolean ran(LuaRun run) {
+    boolean ran(LuaRun run, long uncountedMax) {
         uncounted += run.memory();
-        if (uncounted <= UNCOUNTED_BYTES_MAX) {
+        if (uncounted <= uncountedMax) {
             return false;
         }
         uncounted = 0;
-        bytes = LuaRun.memoryOf(functions);
+        bytes = entryBytes + LuaRun.memoryOf(functions);
         return true;
     }
 }

@@ -15,6 +15,7 @@ import io.redpoll.lua.LuaStopped;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// Converts the result of a script to the reply for the client, by Redis's rules (Lua API reference, "Data type
@@ -77,7 +78,7 @@ final class LuaReplyWriter {
         } else if (table.get(SET) instanceof LuaTable set) {
             set(set, depth);
         } else if (table.get(BIG_NUMBER) instanceof LuaString digits) {
-            reply.bigNumber(digits.toString().replace('\r', ' ').replace('\n', ' '));
+            reply.bigNumber(LuaString.wrap(oneLine(digits)).toString());
         } else if (table.get(VERBATIM) instanceof LuaTable parts
                 && parts.get(FORMAT) instanceof LuaString format
                 && parts.get(STRING) instanceof LuaString text) {
@@ -121,9 +122,9 @@ final class LuaReplyWriter {
         }
     }
 
-    /// Replaces line breaks, which would end the reply.
+    /// Truncates a long text, and replaces line breaks, which would end the reply.
     private static byte[] oneLine(LuaString text) {
-        byte[] bytes = text.toByteArray();
+        byte[] bytes = Arrays.copyOf(text.bytes(), Math.min(text.length(), ScriptEngine.TEXT_BYTES_MAX));
         for (int i = 0; i < bytes.length; i++) {
             if (bytes[i] == '\r' || bytes[i] == '\n') {
                 bytes[i] = ' ';

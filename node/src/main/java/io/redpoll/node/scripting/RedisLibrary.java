@@ -181,7 +181,7 @@ final class RedisLibrary {
             return;
         }
         call.run().charge(3L * given.length()); // the copies made here
-        var text = ScriptEngine.latin(given);
+        var text = new String(given.bytes(), StandardCharsets.ISO_8859_1);
         if (text.startsWith("-")) {
             text = text.substring(1);
         }

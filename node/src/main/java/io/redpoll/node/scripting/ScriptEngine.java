@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /// What one thread needs to run scripts: its buffers, and the table of globals that holds KEYS and ARGV. A script that
 /// ends leaves nothing behind, and no value that a library of functions can keep refers to an engine.
 final class ScriptEngine {
+    /// The limit for an error or another line of a reply. Its copies do not count towards the script's memory.
+    static final int TEXT_BYTES_MAX = 1 << 20;
+
     private static final LuaString ERR = LuaString.of("err");
     private static final LuaString IGNORE = LuaString.of("ignore_error_stats_update");
     private static final LuaString KEYS = LuaString.of("KEYS");
@@ -99,8 +102,9 @@ final class ScriptEngine {
         return "ERR " + (error.value() == null ? "nil" : error.getMessage());
     }
 
-    /// The bytes as text with one character for each, because Lua's strings need not be valid UTF-8.
+    /// The bytes as text with one character for each, because Lua's strings need not be valid UTF-8. A longer string
+    /// than [#TEXT_BYTES_MAX] is truncated.
     static String latin(LuaString text) {
-        return new String(text.bytes(), StandardCharsets.ISO_8859_1);
+        return new String(text.bytes(), 0, Math.min(text.length(), TEXT_BYTES_MAX), StandardCharsets.ISO_8859_1);
     }
 }

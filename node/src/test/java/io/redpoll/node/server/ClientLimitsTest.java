@@ -60,6 +60,26 @@ class ClientLimitsTest {
         }
     }
 
+    @Test
+    void libraryInAFileMayTakeLongerToLoadThanOneOfAClient(@TempDir Path directory) throws IOException {
+        var library = "#!lua name=slow\nfor i = 1, %d do end redis.register_function('f', function() return 1 end)";
+        long rounds = 1_000_000;
+        try (var node = TestServers.start();
+                var peer = new RespClient(node.port())) {
+            while (peer.ask("FUNCTION LOAD REPLACE \"" + library.formatted(rounds) + "\"")
+                    .equals("$slow")) {
+                rounds *= 2;
+            }
+        }
+
+        Files.writeString(directory.resolve("appendonly.aof"), resp("FUNCTION", "LOAD", library.formatted(2 * rounds)));
+
+        try (var node = restarted(directory);
+                var peer = new RespClient(node.port())) {
+            assertEquals(":1", peer.ask("FCALL f 0"));
+        }
+    }
+
     /// Before version 7, Redis wrote the scripts themselves to the append-only file, not their effects.
     @Test
     void longStringsOfScriptsSurviveARestartWithLowerLimits(@TempDir Path directory) throws IOException {
