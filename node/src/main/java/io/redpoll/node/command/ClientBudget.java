@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// most is refused, or its connection is closed if another client needs the memory. Safe for any thread.
 ///
 /// There are two kinds of memory. The heap is small, and the process ends when it is full, so each place that keeps
-/// something there for a client (a subscription, a watched key, a key waited for) counts it with [Session#hold(long)].
+/// something there for a client (a subscription, a watched key, a key waited for) counts it with [Session#hold(long)],
+/// and each [Mailbox] counts its messages.
 /// Buffers (requests, queues of MULTI, replies) are counted by Netty in one sum. The share of each client is computed
 /// only if that sum is too large. Commands that keep nothing and have short replies cost nothing.
 public final class ClientBudget {
@@ -77,7 +79,11 @@ public final class ClientBudget {
     /// Clients whose connections are being closed to make room. Their memory has not been freed yet.
     private final Set<Session> leaving = new HashSet<>();
 
-    private long heapBytes;
+    /// The sum of all [Session#heldBytes()]. Changed under this object's lock.
+    private volatile long heapBytes;
+
+    /// The heap memory of the messages in all mailboxes.
+    private final AtomicLong queuedBytes = new AtomicLong();
 
     ClientBudget(Limits limits, Sessions sessions) {
         this.limits = limits;
@@ -124,13 +130,35 @@ public final class ClientBudget {
                 throw CommandException.CLIENT_HOLDS_TOO_MUCH;
             }
         }
-        heapBytes += bytes;
+        heapBytes = heapBytes + bytes;
         return session.heldBytes() + bytes;
+    }
+
+    /// Counts the heap memory of messages that were added to a [Mailbox]. Above the limit, the clients that hold most
+    /// are closed, and lose their messages.
+    ///
+    /// @param bytes negative for messages that were taken
+    void queued(long bytes) {
+        if (queuedBytes.addAndGet(bytes) + heapBytes > limits.clientHeapMax() && bytes > 0) {
+            makeRoomForMessages();
+        }
+    }
+
+    private synchronized void makeRoomForMessages() {
+        while (queuedBytes.get() + heapBytes
+                > limits.clientHeapMax()
+                        + leaving.stream().mapToLong(Session::heldBytes).sum()) {
+            var largest = largest(session -> session.heldBytes() + session.queuedBytes());
+            if (largest == null) {
+                return;
+            }
+            close(largest);
+        }
     }
 
     /// The client has disconnected.
     synchronized void forget(Session session) {
-        heapBytes -= session.heldBytes();
+        heapBytes = heapBytes - session.heldBytes();
         leaving.remove(session);
     }
 
@@ -240,6 +268,14 @@ public final class ClientBudget {
         }
     }
 
+    /// Closes a client for whose messages [#takesReply(Session, long)] has found no room.
+    synchronized void close(Session session) {
+        if (sessions.find(session.id()) == session) {
+            close(new Holder(session, of(session)));
+        }
+        session.mailbox().discard();
+    }
+
     private void close(Holder holder) {
         var session = holder.session();
         LOG.log(
@@ -249,6 +285,7 @@ public final class ClientBudget {
         leaving.add(session);
         sessions.evicted();
         sessions.remove(session);
+        session.mailbox().discard();
         session.connection().close();
     }
 }

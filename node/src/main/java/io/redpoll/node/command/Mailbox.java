@@ -5,11 +5,14 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
-/// The push messages for a session: pub/sub messages and invalidations of cached keys.
+/// The push messages for a session: pub/sub messages, invalidations of cached keys, and the lines of MONITOR.
 ///
 /// Any thread adds messages. One task on the session's event loop takes all of them and sends them with one flush,
 /// after the replies that were written before. Only the event loop knows which protocol the session speaks and what it
@@ -30,17 +33,53 @@ public final class Mailbox {
     /// The same threshold for output that the client has not read yet. It is higher because that may be one long reply.
     private static final int DETAILED_OUTPUT_BYTES_MAX = 32 << 20;
 
+    /// The approximate heap memory of the objects of a queued message, and of those that messages share.
+    private static final int MESSAGE_HEAP_BYTES = 56;
+
+    private static final int SHARED_HEAP_BYTES = 128;
+
     /// A message. It is immutable, so that many sessions can share it.
     public interface PushMessage {
         /// The approximate size of the message in bytes.
         int bytes();
+
+        /// The heap memory that it shares with the messages for other sessions.
+        SharedBytes shared();
+
+        /// The bytes that only this message keeps in the heap, without its object.
+        default int ownBytes() {
+            return 0;
+        }
 
         /// Writes it in the recipient's protocol; writes nothing if the recipient has unsubscribed meanwhile. On the
         /// recipient's event loop.
         void writeTo(ByteBuf out, Session to);
     }
 
+    /// Heap memory that counts towards the [ClientBudget] once, as long as any mailbox has a message with it.
+    public static final class SharedBytes {
+
+        private final long bytes;
+        private final AtomicInteger messages = new AtomicInteger();
+
+        /// @param bytes without the headers of objects
+        public SharedBytes(long bytes) {
+            this.bytes = SHARED_HEAP_BYTES + bytes;
+        }
+
+        /// Returns the bytes to count.
+        private long retain() {
+            return messages.getAndIncrement() == 0 ? bytes : 0;
+        }
+
+        /// Returns the bytes that count no longer.
+        private long release() {
+            return messages.decrementAndGet() == 0 ? bytes : 0;
+        }
+    }
+
     private final Session session;
+    private final @Nullable ClientBudget budget;
     private final Queue<PushMessage> messages = new ConcurrentLinkedQueue<>();
     private final AtomicLong waitingBytes = new AtomicLong();
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -48,9 +87,10 @@ public final class Mailbox {
     /// Whether a summary is waiting, or is about to be added.
     private final AtomicBoolean hasSummary = new AtomicBoolean();
 
-    private volatile boolean tooSlow;
+    private volatile boolean isDiscarding;
 
-    Mailbox(Session session) {
+    Mailbox(Session session, @Nullable ClientBudget budget) {
+        this.budget = budget;
         this.session = session;
     }
 
@@ -58,21 +98,26 @@ public final class Mailbox {
     ///
     /// @param unsentBytesMax a client with more bytes unread is disconnected; 0 for no limit
     public void put(PushMessage message, long unsentBytesMax) {
-        if (tooSlow) {
+        if (isDiscarding) {
             return;
         }
         long waiting =
                 waitingBytes.addAndGet(message.bytes()) + session.connection().outputBytes();
         if (unsentBytesMax > 0 && waiting > unsentBytesMax) {
-            tooSlow = true;
+            discard();
             LOG.log(
                     Level.WARNING,
-                    "Closing subscriber {0}: {1} bytes of unread messages exceed client-output-buffer-limit",
+                    "Closing client {0}: {1} bytes of unread messages exceed client-output-buffer-limit",
                     new Object[] {session.connection(), waiting});
             session.connection().close();
             return;
         }
+        long heapBytes =
+                MESSAGE_HEAP_BYTES + message.ownBytes() + message.shared().retain();
         messages.add(message);
+        if (budget != null) {
+            budget.queued(heapBytes);
+        }
         if (scheduled.compareAndSet(false, true)) {
             session.connection().execute(this::send);
         }
@@ -95,39 +140,61 @@ public final class Mailbox {
         if (messages.isEmpty()) {
             return;
         }
-        hasSummary.set(false); // before the summary is taken: what changes from now on needs another
-        var chunk = ByteBufAllocator.DEFAULT.directBuffer();
-        for (var next = messages.poll(); next != null; next = messages.poll()) {
-            waitingBytes.addAndGet(-next.bytes());
-            next.writeTo(chunk, session);
-        }
-        if (chunk.isReadable()) {
-            session.sawMessages();
+        drain(chunk -> {
             session.reply().raw(chunk.memoryAddress(), chunk.readableBytes());
-        }
-        chunk.release();
+            chunk.release();
+        });
     }
 
     private void send() {
         scheduled.set(false);
-        hasSummary.set(false);
-        ByteBuf chunk = null;
-        for (var next = messages.poll(); next != null; next = messages.poll()) {
-            waitingBytes.addAndGet(-next.bytes());
-            if (chunk == null) {
-                chunk = ByteBufAllocator.DEFAULT.directBuffer(next.bytes());
-            }
-            next.writeTo(chunk, session);
-            session.sawMessages();
-            if (chunk.readableBytes() > CHUNK_BYTES) {
-                session.connection().push(chunk);
-                chunk = null;
+        drain(session.connection()::push);
+    }
+
+    /// @param receiver gets the messages in chunks, which it must release
+    private void drain(Consumer<ByteBuf> receiver) {
+        hasSummary.set(false); // before the summary is taken: what changes from now on needs another
+        for (var next = take(); next != null; next = take()) {
+            var chunk = ByteBufAllocator.DEFAULT.directBuffer(next.bytes());
+            do {
+                next.writeTo(chunk, session);
+            } while (chunk.readableBytes() <= CHUNK_BYTES && (next = take()) != null);
+            if (!chunk.isReadable()) {
+                chunk.release();
+            } else if (budget == null || budget.takesReply(session, chunk.readableBytes())) {
+                session.sawMessages();
+                receiver.accept(chunk);
+            } else {
+                chunk.release();
+                budget.close(session);
             }
         }
-        if (chunk != null && chunk.isReadable()) {
-            session.connection().push(chunk);
-        } else if (chunk != null) {
-            chunk.release();
+    }
+
+    private @Nullable PushMessage take() {
+        var next = messages.poll();
+        if (next != null) {
+            waitingBytes.addAndGet(-next.bytes());
+            long heapBytes =
+                    MESSAGE_HEAP_BYTES + next.ownBytes() + next.shared().release();
+            if (budget != null) {
+                budget.queued(-heapBytes);
+            }
+        }
+        return next;
+    }
+
+    /// The size of the queued messages in RESP.
+    long waitingBytes() {
+        return waitingBytes.get();
+    }
+
+    /// Drops the queued messages and all further ones, because the connection is being closed. From any thread.
+    void discard() {
+        isDiscarding = true;
+        var next = take();
+        while (next != null) {
+            next = take();
         }
     }
 }

@@ -603,6 +603,12 @@ public final class Session {
         return known == null ? openMailbox() : known;
     }
 
+    /// The size of the messages in [#mailbox()]. From any thread.
+    long queuedBytes() {
+        var known = mailbox;
+        return known == null ? 0 : known.waitingBytes();
+    }
+
     /// Writes the messages of [#mailbox()], before the client's requests are run.
     public void deliverMail() {
         var known = mailbox;
@@ -614,7 +620,7 @@ public final class Session {
     private synchronized Mailbox openMailbox() {
         var opened = mailbox;
         if (opened == null) {
-            opened = new Mailbox(this);
+            opened = new Mailbox(this, budget);
             mailbox = opened;
         }
         return opened;

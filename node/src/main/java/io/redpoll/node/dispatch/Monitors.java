@@ -1,36 +1,30 @@
 package io.redpoll.node.dispatch;
 
-import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBuf;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Flag;
+import io.redpoll.node.command.Mailbox;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 
 /// Sessions that see every command (MONITOR). Safe for any thread.
 ///
 /// If there is none, the only cost for a command is a call of [#any()]. Commands of one event loop are shown in order;
 /// those of different loops in any order.
 public final class Monitors {
-    private static final Logger LOG = Logger.getLogger(Monitors.class.getName());
     private static final char[] HEX = "0123456789abcdef".toCharArray();
 
     private static final int ARGUMENT_BYTES_MAX = 16 * 1024;
     private static final int LINE_LENGTH_MAX = 256 * 1024;
 
     private final Clock clock;
-    private final List<Watcher> watchers = new CopyOnWriteArrayList<>();
+    private final List<Session> watchers = new CopyOnWriteArrayList<>();
     private volatile boolean any;
     private volatile LongSupplier unsentBytesMax = () -> 0;
 
@@ -49,9 +43,9 @@ public final class Monitors {
         if (session.isMonitor()) {
             return;
         }
-        watchers.removeIf(watcher -> watcher.session == session); // before RESET
+        watchers.remove(session); // before RESET
         session.monitor(true);
-        watchers.add(new Watcher(session));
+        watchers.add(session);
         any = true;
         session.atEnd(this, () -> session.monitor(false));
     }
@@ -66,11 +60,12 @@ public final class Monitors {
         if (command.has(Flag.ADMIN)) {
             return;
         }
-        var line = line(call);
+        var text = line(call);
+        var line = new Line(text, new Mailbox.SharedBytes(text.length));
         boolean left = false;
         for (var watcher : watchers) {
-            if (watcher.session.isMonitor()) {
-                watcher.show(line, unsentBytesMax.getAsLong());
+            if (watcher.isMonitor()) {
+                watcher.mailbox().put(line, unsentBytesMax.getAsLong());
             } else {
                 left = true;
             }
@@ -81,7 +76,7 @@ public final class Monitors {
     }
 
     private synchronized void removeGone() {
-        watchers.removeIf(watcher -> !watcher.session.isMonitor());
+        watchers.removeIf(watcher -> !watcher.isMonitor());
         any = !watchers.isEmpty();
     }
 
@@ -149,50 +144,20 @@ public final class Monitors {
         to.append('"');
     }
 
-    /// The queue of lines for one monitor. Lines that have accumulated are sent with one flush.
-    private static final class Watcher {
-        private final Session session;
-        private final Queue<byte[]> inbox = new ConcurrentLinkedQueue<>();
-        private final AtomicLong inboxBytes = new AtomicLong();
-        private final AtomicBoolean scheduled = new AtomicBoolean();
+    private record Line(
+            @SuppressWarnings("ArrayRecordComponent") byte[] text, Mailbox.SharedBytes shared)
+            implements Mailbox.PushMessage {
 
-        Watcher(Session session) {
-            this.session = session;
+        @Override
+        public int bytes() {
+            return text.length;
         }
 
-        void show(byte[] line, long bytesMax) {
-            long waiting =
-                    inboxBytes.addAndGet(line.length) + session.connection().outputBytes();
-            if (bytesMax > 0 && waiting > bytesMax) {
-                session.monitor(false);
-                LOG.log(
-                        Level.WARNING,
-                        "Closing monitor {0}: {1} bytes of unread output exceed client-output-buffer-limit",
-                        new Object[] {session.connection(), Long.toString(waiting)});
-                session.connection().close();
-                return;
-            }
-            inbox.add(line);
-            if (scheduled.compareAndSet(false, true)) {
-                session.connection().execute(this::send);
-            }
-        }
-
-        /// Sends the queued lines, unless the session is no longer a monitor: its client would mistake a line for the
-        /// reply to its next command.
-        private void send() {
-            scheduled.set(false);
-            var out = ByteBufAllocator.DEFAULT.directBuffer();
-            for (var line = inbox.poll(); line != null; line = inbox.poll()) {
-                inboxBytes.addAndGet(-line.length);
-                if (session.isMonitor()) {
-                    out.writeBytes(line);
-                }
-            }
-            if (out.isReadable()) {
-                session.connection().push(out);
-            } else {
-                out.release();
+        /// A client that is no longer a monitor would mistake the line for the reply to its next command.
+        @Override
+        public void writeTo(ByteBuf out, Session to) {
+            if (to.isMonitor()) {
+                out.writeBytes(text);
             }
         }
     }

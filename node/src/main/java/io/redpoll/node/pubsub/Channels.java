@@ -123,27 +123,29 @@ public final class Channels {
 
     private int deliver(Kind kind, Name channel, byte[] payload) {
         var found = listeners(kind).get(channel);
-        return found == null ? 0 : deliver(Message.on(kind, channel, payload), found);
+        return found == null ? 0 : deliver(new Message(channel, payload), kind, channel, found);
     }
 
     private int deliverToPatterns(Name channel, Slice channelBytes, byte[] payload) {
         int count = 0;
         long compared = 0;
+        Message message = null;
         for (var entry : listeners(Kind.PATTERN).entrySet()) {
             int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_MAX : REPEATED_BYTES_MAX;
             int result = entry.getKey().compare(channelBytes, repeatedMax);
             compared += Math.abs(result);
             if (result > 0) {
-                count += deliver(Message.matching(entry.getKey(), channel, payload), entry.getValue());
+                message = message == null ? new Message(channel, payload) : message;
+                count += deliver(message, Kind.PATTERN, entry.getKey(), entry.getValue());
             }
         }
         return count;
     }
 
-    private static int deliver(Message message, Set<Subscriber> to) {
+    private static int deliver(Message message, Kind kind, Name subscribed, Set<Subscriber> to) {
         int count = 0;
         for (var subscriber : to) {
-            subscriber.deliver(message);
+            subscriber.deliver(message, kind, subscribed);
             count++;
         }
         return count;

@@ -21,14 +21,20 @@ final class Invalidation implements Mailbox.PushMessage {
 
     /// Replaces any number of invalidations if too many are queued: it says that all keys may have changed. It is also
     /// delivered to a client that is the target of a redirection.
-    static final Invalidation OF_MANY = new Invalidation(PUSH, MESSAGE, new byte[0], true);
+    static final Invalidation OF_MANY = ofAll().redirected();
 
     private final byte[] inResp3;
     private final byte[] inResp2;
     private final byte[] keys;
+    private final Mailbox.SharedBytes shared;
     private final boolean redirected;
 
-    private Invalidation(byte[] inResp3, byte[] inResp2, byte[] keys, boolean redirected) {
+    private Invalidation(byte[] inResp3, byte[] inResp2, byte[] keys) {
+        this(inResp3, inResp2, keys, new Mailbox.SharedBytes(keys.length), false);
+    }
+
+    private Invalidation(byte[] inResp3, byte[] inResp2, byte[] keys, Mailbox.SharedBytes shared, boolean redirected) {
+        this.shared = shared;
         this.inResp3 = inResp3;
         this.inResp2 = inResp2;
         this.keys = keys;
@@ -45,7 +51,7 @@ final class Invalidation implements Mailbox.PushMessage {
             body.write('\r');
             body.write('\n');
         }
-        return new Invalidation(PUSH, MESSAGE, body.toByteArray(), false);
+        return new Invalidation(PUSH, MESSAGE, body.toByteArray());
     }
 
     /// For this key.
@@ -55,23 +61,27 @@ final class Invalidation implements Mailbox.PushMessage {
 
     /// For all keys.
     static Invalidation ofAll() {
-        return new Invalidation(PUSH, MESSAGE, new byte[0], false);
+        return new Invalidation(PUSH, MESSAGE, new byte[0]);
     }
 
     /// For a session whose redirection target has disconnected.
     static Invalidation brokenRedirect(long id) {
-        return new Invalidation(
-                ascii(">2\r\n$21\r\ntracking-redir-broken\r\n"), new byte[0], ascii(":" + id + "\r\n"), false);
+        return new Invalidation(ascii(">2\r\n$21\r\ntracking-redir-broken\r\n"), new byte[0], ascii(":" + id + "\r\n"));
     }
 
     /// The same message for a session that receives it on behalf of another.
     Invalidation redirected() {
-        return new Invalidation(inResp3, inResp2, keys, true);
+        return new Invalidation(inResp3, inResp2, keys, shared, true);
     }
 
     @Override
     public int bytes() {
         return inResp2.length + keys.length;
+    }
+
+    @Override
+    public Mailbox.SharedBytes shared() {
+        return shared;
     }
 
     @Override

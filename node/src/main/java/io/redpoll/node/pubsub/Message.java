@@ -1,83 +1,66 @@
 package io.redpoll.node.pubsub;
 
 import io.netty.buffer.ByteBuf;
+import io.redpoll.node.command.Mailbox;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
 
-/// A published message for the subscribers of one channel or pattern: encoded once, sent to many. The messages of one
-/// publication share its payload.
-///
-/// The two protocols differ in the first byte only, which is therefore left out here.
+/// A published message: encoded once, and shared by all subscribers, also by those of patterns.
+@SuppressWarnings("EnumOrdinal") // an index of STARTS
 final class Message {
+
     private static final byte[] LINE_END = {'\r', '\n'};
 
-    private final Kind kind;
-    private final Name subscribed;
+    /// For each kind, the bytes before the names. The first byte is left out, because the two protocols differ in it.
+    private static final byte[][] STARTS = Stream.of(Kind.values())
+            .map(kind -> (kind == Kind.PATTERN ? 4 : 3) + "\r\n$" + kind.message.length() + "\r\n" + kind.message)
+            .map(start -> ascii(start + "\r\n"))
+            .toArray(byte[][]::new);
+
+    /// The channel's name and the payload's length.
     private final byte[] head;
+
     private final byte[] payload;
+    private final Mailbox.SharedBytes shared;
 
-    private Message(Kind kind, Name subscribed, byte[] head, byte[] payload) {
-        this.kind = kind;
-        this.subscribed = subscribed;
-        this.head = head;
+    /// @param payload must not be changed any more
+    Message(Name channel, byte[] payload) {
+        var out = new ByteArrayOutputStream(channel.bytes().length + 32);
+        out.writeBytes(length(channel.bytes()));
+        out.writeBytes(channel.bytes());
+        out.writeBytes(LINE_END);
+        out.writeBytes(length(payload));
+        this.head = out.toByteArray();
         this.payload = payload;
+        this.shared = new Mailbox.SharedBytes(2L * head.length + payload.length);
     }
 
-    /// For the subscribers of the channel itself.
-    static Message on(Kind kind, Name channel, byte[] payload) {
-        return new Message(kind, channel, head(payload, bytes(kind.message), channel.bytes()), payload);
+    private static byte[] length(byte[] bulk) {
+        return ascii("$" + bulk.length + "\r\n");
     }
 
-    /// For the subscribers of a pattern that the channel's name matches.
-    static Message matching(Name pattern, Name channel, byte[] payload) {
-        return new Message(
-                Kind.PATTERN,
-                pattern,
-                head(payload, bytes(Kind.PATTERN.message), pattern.bytes(), channel.bytes()),
-                payload);
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    private static byte[] bytes(String ascii) {
-        return ascii.getBytes(StandardCharsets.US_ASCII);
+    Mailbox.SharedBytes shared() {
+        return shared;
     }
 
-    /// Everything before the bytes of the payload.
-    private static byte[] head(byte[] payload, byte[]... parts) {
-        var out = new ByteArrayOutputStream(32 + 24 * parts.length);
-        number(out, parts.length + 1);
-        for (var part : parts) {
-            out.write('$');
-            number(out, part.length);
-            out.writeBytes(part);
-            out.writeBytes(LINE_END);
+    /// The size in RESP, without a pattern.
+    int bytes(Kind kind) {
+        return 1 + STARTS[kind.ordinal()].length + head.length + payload.length + LINE_END.length;
+    }
+
+    /// @param subscribed the channel or pattern of the subscription
+    void writeTo(ByteBuf out, int protocol, Kind kind, Name subscribed) {
+        out.writeByte(protocol >= 3 ? '>' : '*').writeBytes(STARTS[kind.ordinal()]);
+        if (kind == Kind.PATTERN) {
+            out.writeBytes(length(subscribed.bytes()))
+                    .writeBytes(subscribed.bytes())
+                    .writeBytes(LINE_END);
         }
-        out.write('$');
-        number(out, payload.length);
-        return out.toByteArray();
-    }
-
-    private static void number(ByteArrayOutputStream out, int number) {
-        out.writeBytes(bytes(Integer.toString(number)));
-        out.writeBytes(LINE_END);
-    }
-
-    Kind kind() {
-        return kind;
-    }
-
-    /// The channel or pattern of the subscription.
-    Name subscribed() {
-        return subscribed;
-    }
-
-    int bytes() {
-        return 1 + head.length + payload.length + LINE_END.length;
-    }
-
-    void writeTo(ByteBuf out, int protocol) {
-        out.writeByte(protocol >= 3 ? '>' : '*');
-        out.writeBytes(head);
-        out.writeBytes(payload);
-        out.writeBytes(LINE_END);
+        out.writeBytes(head).writeBytes(payload).writeBytes(LINE_END);
     }
 }

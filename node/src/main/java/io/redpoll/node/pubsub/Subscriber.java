@@ -45,20 +45,35 @@ final class Subscriber {
     }
 
     /// Safe for any thread.
-    void deliver(Message message) {
-        session.mailbox().put(new Delivery(this, message), unsentBytesMax.getAsLong());
+    ///
+    /// @param subscribed the channel or pattern of the subscription
+    void deliver(Message message, Kind kind, Name subscribed) {
+        session.mailbox().put(new Delivery(this, message, kind, subscribed), unsentBytesMax.getAsLong());
     }
 
-    private record Delivery(Subscriber subscriber, Message message) implements Mailbox.PushMessage {
+    private record Delivery(Subscriber subscriber, Message message, Kind kind, Name subscribed)
+            implements Mailbox.PushMessage {
+
         @Override
         public int bytes() {
-            return message.bytes();
+            return message.bytes(kind) + ownBytes();
+        }
+
+        /// A pattern may outlive its subscription here.
+        @Override
+        public int ownBytes() {
+            return kind == Kind.PATTERN ? subscribed.bytes().length : 0;
+        }
+
+        @Override
+        public Mailbox.SharedBytes shared() {
+            return message.shared();
         }
 
         @Override
         public void writeTo(ByteBuf out, Session to) {
-            if (subscriber.to(message.kind()).contains(message.subscribed())) {
-                message.writeTo(out, to.reply().protocol());
+            if (subscriber.to(kind).contains(subscribed)) {
+                message.writeTo(out, to.reply().protocol(), kind, subscribed);
             }
         }
     }
