@@ -210,7 +210,8 @@ public final class Node implements AutoCloseable {
                         .preferredEndpoint());
         var pubSubConfig = new AtomicReference<PubSubConfig>();
         var notifications = new Notifications(channels);
-        var tracking = new Tracking(sessions, slab, () -> pubSubConfig.get().trackedKeysMax());
+        var tracking =
+                new Tracking(sessions, slab, () -> pubSubConfig.get().trackedKeysMax(), keyspaceConfig::maxmemoryBytes);
         pubSubConfig.set(config.follow(PubSubConfig::of, next -> {
             pubSubConfig.set(next);
             notifications.publish(next.events());
@@ -375,7 +376,7 @@ public final class Node implements AutoCloseable {
                 new SlowlogCommands(dispatch.logs()),
                 new HotKeysCommands(dispatch.logs().hotKeys, state, clock),
                 new LatencyCommands(dispatch.logs().latency, counters, clock, dispatch::table),
-                new MemoryCommands(memory, keyspace),
+                new MemoryCommands(memory, keyspace, defragmenter),
                 new DebugCommands(
                         () -> SecurityConfig.of(config).debugCommand(), dispatch, expirer, persistence.reload()),
                 new ConfigCommands(config, counters::reset),

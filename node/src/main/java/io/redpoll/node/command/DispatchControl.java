@@ -37,6 +37,11 @@ public interface DispatchControl {
         return true;
     }
 
+    /// Whether the process has room for this much more data before the next eviction.
+    default boolean isBelowCeiling(long moreBytes) {
+        return true;
+    }
+
     /// Shows a command to monitors before it runs, for a command that runs others.
     default void monitored(Call call) {}
 

@@ -46,6 +46,14 @@ public record ProcessMemoryLimit(long bytes) {
         return Math.max(left, bytes * DATA_PERCENT_MIN / 100);
     }
 
+    /// The most memory that data may use, even in the middle of a command: half of the memory for buffers more than
+    /// `maxmemory` or its default.
+    ///
+    /// @param maxmemoryBytes as configured
+    public long dataBytesMax(long maxmemoryBytes) {
+        return bytes == 0 ? Long.MAX_VALUE : Math.max(maxmemoryBytes, maxmemoryBytes()) + bufferBytes() / 2;
+    }
+
     /// The memory for buffers outside the heap; 0 if there is no limit.
     public long bufferBytes() {
         return bytes * BUFFERS_PERCENT / 100;

@@ -603,6 +603,11 @@ public final class Dispatcher implements Runner {
         transactions.queue(session, command, call, requests, request);
     }
 
+    /// Begins a transaction, or a script outside of one.
+    void beginGroup() {
+        execution.beginGroup();
+    }
+
     /// Runs a command of the transaction in progress, whose keys are locked.
     void runQueued(Session session, Command command, Call call, Requests queued, int index) {
         execution.begin();

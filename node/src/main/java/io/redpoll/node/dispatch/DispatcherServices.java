@@ -91,7 +91,13 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public boolean hasRoom(long bytes) {
-        return dispatcher.hasRoom() && access.isWithinLimit(bytes);
+        return dispatcher.hasRoom() && access.isWithinLimit(bytes) && isBelowCeiling(bytes);
+    }
+
+    @Override
+    public boolean isBelowCeiling(long moreBytes) {
+        var keyspace = shared.keyspace();
+        return !keyspace.exceeds(keyspace.ceilingBytes(), moreBytes);
     }
 
     @Override
@@ -133,7 +139,7 @@ final class DispatcherServices implements DispatchControl {
         }
         access.holdsAllLocks(held.holdsAll());
         if (!isTransaction) {
-            recorder.beginGroup();
+            dispatcher.beginGroup();
         }
         long entered = timer.enter();
         try {

@@ -4,6 +4,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyPositions;
@@ -14,6 +15,7 @@ import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.KeyChangeListener;
+import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;
 import io.redpoll.node.store.StoreException;
 import io.redpoll.proto.bytes.BufferTooLongException;
@@ -32,6 +34,7 @@ final class Execution implements KeyChangeListener {
     private static final Logger LOG = Logger.getLogger(Execution.class.getName());
 
     private final ServingState state;
+    private final Keyspace keyspace;
     private final Access access;
     private final CommandJournaller recorder;
     private final ChangeNotifier notifier;
@@ -45,6 +48,9 @@ final class Execution implements KeyChangeListener {
     private boolean hasRun;
     private boolean changedMore;
 
+    /// The [ceiling][Keyspace#ceilingBytes()] of the last transaction or script that began.
+    private long groupCeilingBytes = Long.MAX_VALUE;
+
     Execution(
             DispatchContext shared,
             Access access,
@@ -53,6 +59,7 @@ final class Execution implements KeyChangeListener {
             ReadyKeys ready,
             LoopCounters counters) {
         this.state = shared.state();
+        this.keyspace = shared.keyspace();
         this.access = access;
         this.recorder = recorder;
         this.notifier = notifier;
@@ -89,9 +96,18 @@ final class Execution implements KeyChangeListener {
         run(call, call.command().handler, slot, start, length, nowMs);
     }
 
+    /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
+    void beginGroup() {
+        recorder.beginGroup();
+        groupCeilingBytes = keyspace.ceilingBytes();
+    }
+
     /// Like [#run(Call, int, long, int, long)], for a command of a transaction or script.
     void runInGroup(Call call, int slot, long start, int length, long nowMs) {
         recorder.requireRoom(call);
+        if (call.command().has(Flag.GROWS) && keyspace.exceeds(groupCeilingBytes, 0) && !call.isFromServer()) {
+            throw CommandException.OUT_OF_MEMORY;
+        }
         run(call, slot, start, length, nowMs);
     }
 

@@ -300,7 +300,7 @@ final class TransactionDispatcher {
 
     private void runLocked(Session session) {
         session.reply().array(queued.count());
-        recorder.beginGroup();
+        dispatcher.beginGroup();
         long entered = timer.enter();
         try {
             for (int i = 0; i < queued.count(); i++) {

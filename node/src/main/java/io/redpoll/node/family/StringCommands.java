@@ -416,11 +416,17 @@ public final class StringCommands implements Family {
         requireMemory(call, bytes);
     }
 
-    /// Refuses a string length that does not fit into `maxmemory`. Even a short command such as SETBIT can ask for a
-    /// huge string.
+    /// Refuses a string length that does not fit into `maxmemory` or into the process. Even a short command such as
+    /// SETBIT can ask for a huge string.
     static void requireMemory(Call call, long length) {
         if (!call.data().isWithinLimit(length) && !call.isFromServer()) {
             throw STRING_TOO_LONG;
+        }
+        if (length > GAP_CHECKED_BYTES && !call.isFromServer()) {
+            long added = length - call.strings().length(call.at(1));
+            if (added > 0 && !call.control().isBelowCeiling(added)) {
+                throw CommandException.OUT_OF_MEMORY;
+            }
         }
     }
 

@@ -13,6 +13,7 @@ import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.store.Defragmenter;
 import io.redpoll.node.store.Keyspace;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -25,8 +26,10 @@ public final class MemoryCommands implements Family {
 
     private final MemoryFacts facts;
     private final Keyspace keyspace;
+    private final Defragmenter defragmenter;
 
-    public MemoryCommands(MemoryFacts facts, Keyspace keyspace) {
+    public MemoryCommands(MemoryFacts facts, Keyspace keyspace, Defragmenter defragmenter) {
+        this.defragmenter = defragmenter;
         this.facts = facts;
         this.keyspace = keyspace;
     }
@@ -207,8 +210,9 @@ public final class MemoryCommands implements Family {
             .tips("request_policy:all_shards", "response_policy:all_succeeded")
             .by(this::memoryPurge);
 
-    /// Replies with OK. It need not do anything, because the allocator returns free regions at once.
+    /// Replies with OK.
     void memoryPurge(Call call) {
+        defragmenter.purge();
         call.reply().ok();
     }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// room); it must not be inserted into the array of EXEC's replies. Sessions in broadcast mode get one message for all
 /// commands of a batch. Clients rely on this order, which is that of Redis.
 public final class Invalidator {
-    /// The most keys that one command evicts from the tracking table if the table is too large, as in Redis.
+    /// The most keys that are evicted from the tracking table for each new one, if the table is too large.
     private static final int EFFORT = 100;
 
     /// The heap limit for the names of keys that are changed together. Above it, clients are told to drop all keys.
@@ -133,8 +133,8 @@ public final class Invalidator {
         command.findKeys(call, positions);
         for (int i = 0; i < positions.count(); i++) {
             tracking.table().add(call.at(positions.at(i)), id);
+            shrink(EFFORT);
         }
-        shrink(EFFORT);
     }
 
     /// Removes keys from the table if it has too many.

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 public final class Tracking {
     private static final int SHRUNK_AT_ONCE = 1000;
 
+    /// The table counts towards `maxmemory`, and may take an eighth of it.
+    private static final int MAXMEMORY_DIVISOR = 8;
+
     /// The limit for all clients together, because each changed key is compared with all prefixes.
     static final int PREFIXES_MAX = 2048;
 
@@ -29,6 +32,7 @@ public final class Tracking {
 
     private final Sessions sessions;
     private final LongSupplier keysMax;
+    private final LongSupplier maxmemory;
     private final TrackingTable table;
     private final Set<Session> trackers = ConcurrentHashMap.newKeySet();
     private final Set<Session> known = ConcurrentHashMap.newKeySet();
@@ -36,7 +40,9 @@ public final class Tracking {
     private volatile Prefixes prefixes = Prefixes.NONE;
 
     /// @param keysMax `tracking-table-max-keys`; 0 for no limit
-    public Tracking(Sessions sessions, Slab slab, LongSupplier keysMax) {
+    /// @param maxmemory in bytes; 0 for no limit
+    public Tracking(Sessions sessions, Slab slab, LongSupplier keysMax, LongSupplier maxmemory) {
+        this.maxmemory = maxmemory;
         this.sessions = sessions;
         this.keysMax = keysMax;
         this.table = new TrackingTable(slab, id -> sessions.find(id) != null);
@@ -131,10 +137,11 @@ public final class Tracking {
         Thread.startVirtualThread(table.clear());
     }
 
-    /// Whether the table has too many keys.
+    /// Whether the table has too many keys, or takes too much memory.
     boolean isOverfull() {
         long max = keysMax.getAsLong();
-        return max > 0 && table.keys() > max;
+        long bytesMax = maxmemory.getAsLong() / MAXMEMORY_DIVISOR;
+        return (max > 0 && table.keys() > max) || (bytesMax > 0 && table.bytes() > bytesMax);
     }
 
     /// Called when all data was replaced.

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// chained. The table is split into parts with a lock each, so that two event loops rarely wait for each other, and no
 /// part takes long to grow.
 ///
-/// For a key longer than [Slice#TEXT_BYTES_MAX], only the hash and the length are stored, because a client may read
-/// many such keys, even nonexistent ones. If two of them collide, a client merely reads a key again.
+/// For a key longer than [#KEY_BYTES_MAX], only the hash and the length are stored, because a client may read many such
+/// keys, even nonexistent ones. If such a key is evicted from the table, its clients must drop all their keys.
 ///
 /// A key's database does not matter, as in Redis: a client that cached `k` of one database is also notified when `k` of
 /// another database changes.
@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 ///     │ next   │hash │ key length │ id count │ id capacity│ –  │ ids         │ key      │
 ///     └────────┴─────┴────────────┴──────────┴────────────┴────┴─────────────┴──────────┘
 final class TrackingTable {
+    private static final int KEY_BYTES_MAX = 512;
     private static final int PARTS = 64;
     private static final int HEADS_MIN = 16;
     private static final int HASH = 8;
@@ -41,6 +42,7 @@ final class TrackingTable {
     private final Part[] parts = new Part[PARTS];
     private final AtomicLong keys = new AtomicLong();
     private final AtomicLong items = new AtomicLong();
+    private final AtomicLong blockBytes = new AtomicLong();
     private final Object memoryLock = new Object();
     private @Nullable SlabCache memory;
 
@@ -125,7 +127,13 @@ final class TrackingTable {
         return items.get();
     }
 
+    /// The off-heap memory of the keys, including those that [#clear()] has not freed yet.
+    long bytes() {
+        return blockBytes.get();
+    }
+
     private long allocate(long bytes) {
+        blockBytes.addAndGet(bytes);
         synchronized (memoryLock) {
             var stock = memory;
             if (stock == null) {
@@ -137,6 +145,7 @@ final class TrackingTable {
     }
 
     private void free(long entry) {
+        blockBytes.addAndGet(-bytesOf(entry));
         synchronized (memoryLock) {
             Objects.requireNonNull(memory).free(entry, bytesOf(entry));
         }
@@ -151,7 +160,7 @@ final class TrackingTable {
     }
 
     private static int keptBytes(int keyLength) {
-        return keyLength > Slice.TEXT_BYTES_MAX ? 0 : keyLength;
+        return keyLength > KEY_BYTES_MAX ? 0 : keyLength;
     }
 
     private static long bytesOf(long entry) {

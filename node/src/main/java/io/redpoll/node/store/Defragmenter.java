@@ -35,6 +35,7 @@ public final class Defragmenter implements AutoCloseable {
 
     private volatile boolean closed;
     private volatile boolean resetting;
+    private volatile boolean isPurging;
     private volatile Statistics statistics = Statistics.NONE;
     private volatile boolean sleeps;
     private volatile long sleepsUntilNs = System.nanoTime() + PERIOD_NS;
@@ -87,13 +88,23 @@ public final class Defragmenter implements AutoCloseable {
         }
     }
 
+    /// Returns empty regions to the system. If defragmentation is on, it then runs in the background, however little is
+    /// wasted. From any thread.
+    public void purge() {
+        slab.discardEmptyRegions();
+        isPurging = true;
+        LockSupport.unpark(thread);
+    }
+
     private void run() {
         try {
             while (!closed) {
                 sleeps = true;
                 LockSupport.park(this);
                 sleeps = false;
-                while (isDue() && round()) {
+                boolean isForced = isPurging && config.defrag().active();
+                isPurging = false;
+                while ((isDue() || (isForced && !closed)) && round()) {
                     periods = 1;
                 }
                 wasteLeftBytes = wasteBytes();

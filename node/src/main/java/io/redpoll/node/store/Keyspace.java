@@ -18,6 +18,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Safe for use by any thread; what needs a slot's lock says so.
 public final class Keyspace {
+
+    private static final ProcessMemoryLimit PROCESS_LIMIT = ProcessMemoryLimit.ofProcess();
+
+    /// How far a transaction or script may exceed even a small `maxmemory`.
+    private static final long HEADROOM_BYTES_MIN = 64 << 20;
     /// About how much of `maxmemory` is used without any key. With a lower limit, a server has no room for keys, as in
     /// Redis.
     private static final long OWN_BYTES = 32 << 10;
@@ -167,6 +172,22 @@ public final class Keyspace {
     public boolean isOverLimit() {
         long limit = config.maxmemoryBytes();
         return limit != 0 && isAbove(limit, slab.used());
+    }
+
+    /// The memory use that a command, transaction or script must not exceed if it begins now. Keys are evicted only
+    /// between them, so each may add `maxmemory` once more, unless the process has no room for that.
+    public long ceilingBytes() {
+        long limit = config.maxmemoryBytes();
+        return limit == 0 || limit > Long.MAX_VALUE / 2
+                ? Long.MAX_VALUE
+                : Math.min(
+                        PROCESS_LIMIT.dataBytesMax(limit),
+                        Math.max(limit, slab.used()) + Math.max(limit, HEADROOM_BYTES_MIN));
+    }
+
+    /// Whether memory use would exceed a [ceiling][#ceilingBytes()] with this many more bytes. Needs no lock.
+    public boolean exceeds(long ceilingBytes, long moreBytes) {
+        return ceilingBytes != Long.MAX_VALUE && isAbove(ceilingBytes, slab.used() + moreBytes);
     }
 
     /// Whether memory use exceeds the limit. Memory that is being freed in the background counts as free.

@@ -18,7 +18,7 @@ public final class DispatchContexts {
 
     /// Creates a context that has no commands yet.
     public static DispatchContext of(ServingState state, Keyspace keyspace, Journal journal, Slab slab, Clock clock) {
-        var tracking = new Tracking(new Sessions(), slab, () -> 0);
+        var tracking = new Tracking(new Sessions(), slab, () -> 0, () -> 0);
         var keyChanges = new KeyChangeListeners(new Notifications(new Channels()), tracking);
         return new DispatchContext(state, keyspace, journal, clock, new Counters(), keyChanges);
     }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.redpoll.node.Main;
 import io.redpoll.node.command.Families;
 import io.redpoll.node.command.RandomCalls;
 import io.redpoll.testing.Await;
@@ -110,21 +109,7 @@ class HostileClientsTest {
                 "yes"));
         all.addAll(List.of(directives));
         var home = Files.createDirectory(directory.resolve(name));
-        return new NodeProcess(home, home.resolve("node.log"), command(), all.toArray(String[]::new));
-    }
-
-    /// The command of `bin/launch` for a node, with assertions.
-    private static List<String> command() {
-        return List.of(
-                ProcessHandle.current().info().command().orElseThrow(),
-                "@../bin/jvm.options",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-ea",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "--bind",
-                "127.0.0.1");
+        return new NodeProcess(home, home.resolve("node.log"), NodeProcess.launchCommand(), all.toArray(String[]::new));
     }
 
     private static void fillLarge(RespClient peer) throws IOException {

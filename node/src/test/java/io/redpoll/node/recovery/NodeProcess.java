@@ -1,5 +1,6 @@
 package io.redpoll.node.recovery;
 
+import io.redpoll.node.Main;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -61,6 +62,20 @@ public final class NodeProcess implements AutoCloseable {
         }
         close();
         throw new IOException("the node does not start: " + Files.readString(log));
+    }
+
+    /// The command of `bin/launch` for a node, with assertions.
+    static List<String> launchCommand() {
+        return List.of(
+                ProcessHandle.current().info().command().orElseThrow(),
+                "@../bin/jvm.options",
+                "-XX:+ExitOnOutOfMemoryError",
+                "-ea",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName(),
+                "--bind",
+                "127.0.0.1");
     }
 
     /// Sets the same variables as `bin/launch`: how much memory a node takes depends on them.
