@@ -42,6 +42,7 @@ public final class Channels {
     private static final long COMPARED_BYTES_MAX = 1 << 20;
 
     private static final int REPEATED_BYTES_MAX = 1_000;
+    private static final int BYTES_COMPARED_IN_A_STEP = 50;
 
     private final LongSupplier unsentBytesMax;
     private final Map<Kind, Map<Name, Set<Subscriber>>> listeners = new EnumMap<>(Kind.class);
@@ -96,9 +97,22 @@ public final class Channels {
     }
 
     private int publish(Name name, Slice channel, byte[] payload) {
+        var matches = matches(channel); // without the lock, because it may take long
         synchronized (orderOf(name)) {
-            return deliver(Kind.CHANNEL, name, payload) + deliverToPatterns(name, channel, payload);
+            int count = deliver(Kind.CHANNEL, name, payload);
+            if (!matches.isEmpty()) {
+                var message = new Message(name, payload);
+                for (var match : matches) {
+                    count += deliver(message, Kind.PATTERN, match.getKey(), match.getValue());
+                }
+            }
+            return count;
         }
+    }
+
+    /// An upper estimate of the work to compare a channel's name with all patterns, in units of 100 ns.
+    long matchingSteps(Slice channel) {
+        return patternCount() * (1L + channel.length() / BYTES_COMPARED_IN_A_STEP);
     }
 
     /// Delivers a message to all subscribers of a shard channel on this node.
@@ -126,20 +140,19 @@ public final class Channels {
         return found == null ? 0 : deliver(new Message(channel, payload), kind, channel, found);
     }
 
-    private int deliverToPatterns(Name channel, Slice channelBytes, byte[] payload) {
-        int count = 0;
+    /// The patterns that match a channel's name, with their subscribers.
+    private List<Map.Entry<Name, Set<Subscriber>>> matches(Slice channel) {
+        var matches = new ArrayList<Map.Entry<Name, Set<Subscriber>>>();
         long compared = 0;
-        Message message = null;
         for (var entry : listeners(Kind.PATTERN).entrySet()) {
             int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_MAX : REPEATED_BYTES_MAX;
-            int result = entry.getKey().compare(channelBytes, repeatedMax);
+            int result = entry.getKey().compare(channel, repeatedMax);
             compared += Math.abs(result);
             if (result > 0) {
-                message = message == null ? new Message(channel, payload) : message;
-                count += deliver(message, Kind.PATTERN, entry.getKey(), entry.getValue());
+                matches.add(entry);
             }
         }
-        return count;
+        return matches;
     }
 
     private static int deliver(Message message, Kind kind, Name subscribed, Set<Subscriber> to) {

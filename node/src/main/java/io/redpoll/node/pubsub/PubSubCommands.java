@@ -133,6 +133,7 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void publish(Call call) {
+        call.expect(channels.matchingSteps(call.at(1)));
         int receivers = channels.publish(call.at(1), call.at(2));
         broadcast.published(call.at(1), call.at(2));
         call.reply().integer(receivers);

@@ -150,6 +150,27 @@ class LoopTimeTest {
     }
 
     @Test
+    void matchingOfManyPatternsLeavesTheEventLoop() throws IOException {
+        var before = loops();
+        try (var node = TestServers.start(OPTIONS);
+                var subscriber = new RespClient(node.port());
+                var peer = new RespClient(node.port())) {
+            for (int i = 0; i < 500; i++) {
+                subscriber.ask("PSUBSCRIBE *x" + i);
+            }
+            long loop = loops().stream()
+                    .filter(id -> !before.contains(id))
+                    .findFirst()
+                    .orElseThrow();
+
+            long tookNs = withoutReplies(peer, loop, () -> peer.send("PUBLISH " + "n".repeat(60_000) + "x17 text"));
+
+            assertTrue(subscriber.read().endsWith("x17, $text]"));
+            assertTrue(tookNs < ONCE_NS_MAX, tookNs + " ns");
+        }
+    }
+
+    @Test
     void execOfVeryManyCommandsLeavesTheEventLoop() throws IOException {
         int count = 1_000_000;
         var before = loops();
