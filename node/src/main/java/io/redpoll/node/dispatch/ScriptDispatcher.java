@@ -8,6 +8,8 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.DiscardingConnection;
+import io.redpoll.node.command.Flag;
+import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.ScriptFlags;
@@ -50,6 +52,7 @@ final class ScriptDispatcher implements ScriptCalls {
     private long startedNs;
     /// Whether the script has written. Other threads read it to decide whether the script may be stopped.
     private volatile boolean written;
+    private boolean published;
     private boolean outerMayMove;
     private boolean within;
     private boolean isPropagated;
@@ -76,6 +79,7 @@ final class ScriptDispatcher implements ScriptCalls {
         startedNs = timer.sinceNs();
         restrictions = newOuter.session().caller() == Caller.MASTER ? 0 : state.restrictions();
         written = false;
+        published = false;
         within = true;
         isPropagated = true;
         declaredCount = 0;
@@ -110,7 +114,7 @@ final class ScriptDispatcher implements ScriptCalls {
 
     @Override
     public boolean mayRestart() {
-        return !written && bounds.variables().areUnchanged();
+        return !written && !published && bounds.variables().areUnchanged();
     }
 
     @Override
@@ -184,6 +188,7 @@ final class ScriptDispatcher implements ScriptCalls {
         if (command.isWrite) {
             written = true;
         }
+        published |= command.group() == Group.PUBSUB && command.has(Flag.MAY_REPLICATE);
     }
 
     /// Tracks the keys of a command for client-side caching. The keys that a script actually reads are tracked, not its

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,28 @@ class UndeclaredKeysTest {
             ends.set(true);
             others.get();
             assertEquals(":" + SCRIPTS, client.ask("LLEN {high}waiting"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"redis.call('GET', 'undeclared')", "redis.call('DBSIZE')"})
+    void scriptThatHasPublishedDoesNotRestart(String reason) throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port());
+                var subscriber = new RespClient(node.port())) {
+            subscriber.ask("SUBSCRIBE news");
+            var script = "EVAL \"redis.call('PUBLISH', 'news', ARGV[1]) if ARGV[1] == 'last' then " + reason
+                    + " end\" 1 key ";
+
+            var texts = List.of("first", "second", "last");
+            for (var text : texts) {
+                client.ask(script + text);
+            }
+
+            for (var text : texts) {
+                assertEquals("[$message, $news, $" + text + "]", subscriber.read());
+            }
+            assertEquals("[$pong, $]", subscriber.ask("PING"));
         }
     }
 
