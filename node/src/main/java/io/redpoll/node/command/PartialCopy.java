@@ -206,7 +206,8 @@ public final class PartialCopy {
         boolean isAtHead = name.startsWith("l");
         position += isAtHead ? added : 0;
         remaining += isAtHead ? 0 : added;
-        return added != 0 && position > 0 && remaining > 0 ? isAtHead : breakCopy();
+        boolean isContinued = added != 0 && position > 0 && remaining > 0;
+        return isContinued ? isAtHead : breakCopy();
     }
 
     private boolean followStream(Command command, Arguments arguments) {
