@@ -57,6 +57,8 @@ class LargeValuesTest {
 
         final String element;
         final String breakingWrite;
+
+        @SuppressWarnings("ImmutableEnumChecker")
         final List<String> writes;
 
         /// @param element the arguments of a call in Lua that adds element `i` with the long text `v`
