@@ -1,5 +1,6 @@
 package io.redpoll.node.introspection;
 
+import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.store.Keyspace;
@@ -39,6 +40,8 @@ public final class MemoryFacts {
     /// The current values in bytes, and what Redis derives from them (object.c, getMemoryOverheadData).
     ///
     /// @param reserved the memory that the allocator got from the system
+    /// @param journal all memory of the journal, including its spare chunks
+    /// @param buffers the buffers of all connections and snapshots
     /// @param backlog the part of the journal that is in memory
     /// @param unwritten the part of the journal that is not in the append-only file yet
     /// @param clients requests that have not run, and replies that clients have not read
@@ -50,11 +53,18 @@ public final class MemoryFacts {
             long reserved,
             long resident,
             long heap,
+            long journal,
+            long buffers,
             long backlog,
             long unwritten,
             long clients,
             long keys,
             long tables) {
+        /// The resident memory that no other field explains: the JVM's code, classes, threads and free heap.
+        long jvm() {
+            return Math.max(0, resident - reserved - journal - buffers - heap);
+        }
+
         /// Memory that contains no data.
         long overhead() {
             return Math.min(used, atStart + tables);
@@ -88,6 +98,8 @@ public final class MemoryFacts {
                 Math.max(used, keyspace.reservedMemory()),
                 resident(),
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
+                journal.memoryBytes(),
+                Math.max(0, PlatformDependent.usedDirectMemory()),
                 journal.isActive() ? journal.end() - journal.heldFrom() : 0,
                 journal.isActive() && journal.file().hasFile() ? journal.file().lag() : 0,
                 clients,

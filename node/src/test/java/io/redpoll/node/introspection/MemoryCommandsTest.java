@@ -2,6 +2,7 @@ package io.redpoll.node.introspection;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
@@ -9,6 +10,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 class MemoryCommandsTest {
@@ -96,6 +98,39 @@ class MemoryCommandsTest {
             Await.until("the hash to be freed", () -> has(peer, "lazyfreed_objects:1"));
             Await.until("nothing to be left", () -> has(peer, "lazyfree_pending_objects:0"));
         }
+    }
+
+    @Test
+    void purgeFreesGapsThatAreBelowTheThreshold() throws IOException {
+        try (var node = TestServers.start("--active-defrag-ignore-bytes", "1gb");
+                var peer = new RespClient(node.port())) {
+            peer.ask("EVAL \"for i = 1, 40000 do redis.call('SETRANGE', i, 999, 'x') end"
+                    + " for i = 1, 40000 do if i % 10 > 0 then redis.call('DEL', i) end end\" 0");
+            long before = field(peer, "allocator_resident");
+
+            assertEquals("+OK", peer.ask("MEMORY PURGE"));
+
+            Await.until("memory is returned", () -> field(peer, "allocator_resident") < before / 2);
+            assertEquals(":4000", peer.ask("DBSIZE"));
+        }
+    }
+
+    @Test
+    void queuedCommandsCountAsBuffers() throws IOException {
+        try (var node = TestServers.start();
+                var peer = new RespClient(node.port());
+                var queueing = new RespClient(node.port())) {
+            queueing.ask("MULTI");
+            queueing.ask("SET k " + "x".repeat(5_000_000));
+
+            assertTrue(field(peer, "used_memory_buffers") > 5_000_000);
+        }
+    }
+
+    private static long field(RespClient peer, String name) throws IOException {
+        var found = Pattern.compile(name + ":(\\d+)").matcher(peer.ask("INFO memory"));
+        assertTrue(found.find(), name);
+        return Long.parseLong(found.group(1));
     }
 
     private static boolean has(RespClient peer, String line) throws IOException {
