@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// There are two kinds of memory. The heap is small, and the process ends when it is full, so each place that keeps
 /// something there for a client (a subscription, a watched key, a key waited for) counts it with [Session#hold(long)],
-/// and each [Mailbox] counts its messages.
-/// Buffers (requests, queues of MULTI, replies) are counted by Netty in one sum. The share of each client is computed
-/// only if that sum is too large. Commands that keep nothing and have short replies cost nothing.
+/// and each [Mailbox] counts its messages. Buffers (requests, queues of MULTI, replies) are counted by Netty in one
+/// sum. The share of each client is computed only if that sum is too large. Commands that keep nothing and have short
+/// replies cost nothing.
 public final class ClientBudget {
     private static final Logger LOG = Logger.getLogger(ClientBudget.class.getName());
 

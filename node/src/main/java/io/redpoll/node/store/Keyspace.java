@@ -23,6 +23,7 @@ public final class Keyspace {
 
     /// How far a transaction or script may exceed even a small `maxmemory`.
     private static final long HEADROOM_BYTES_MIN = 64 << 20;
+
     /// About how much of `maxmemory` is used without any key. With a lower limit, a server has no room for keys, as in
     /// Redis.
     private static final long OWN_BYTES = 32 << 10;
