@@ -47,7 +47,7 @@ public final class PartialCopy {
     /// How many more parts the value would have if it had not grown.
     private long partsLeft;
 
-    /// @param key must not exist at the target, and must stay valid
+    /// @param key must not exist at the target. Its bytes must stay valid until the copy is over
     /// @param partBytes the approximate size of a part
     /// @param text receives the commands; the caller keeps ownership of it
     /// @param between called after commands, so that the caller can drain the writer

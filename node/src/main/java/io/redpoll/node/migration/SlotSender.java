@@ -11,7 +11,6 @@ import io.redpoll.node.dispatch.LongCommands;
 import io.redpoll.node.store.Access;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.NativeBytes;
-import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -143,7 +142,7 @@ final class SlotSender implements AutoCloseable {
 
     /// Copies a large value, and unlocks its slot between the parts. If the copy breaks, the key stays stale.
     private void sendInParts(int slot, byte[] name) throws IOException, InterruptedException {
-        var copy = pieces.partialCopy(Slice.of(name), access);
+        var copy = pieces.partialCopy(keyBytes.of(name), access);
         pieces.unlink(name);
         while (!copy.isOver()) {
             sendJournal();
