@@ -35,13 +35,13 @@ public final class PartialCopy {
     private State state = State.NEW;
     private int type = Type.NONE;
 
-    /// Where the next part begins: an offset in a string, or a [position][ElementIterator#limitToPart(long, int)].
+    /// The start of the next part: an offset in a string, or a [position][ElementIterator#limitToPart(long, int)].
     private long position;
 
     /// The number of a list's elements from [#position] on.
     private long remaining;
 
-    /// Where the next part of a stream begins.
+    /// The first id of a stream's next part.
     private StreamId nextId = StreamId.MIN;
 
     /// How many more parts the value would have if it had not grown.

@@ -126,7 +126,7 @@ public final class ElementIterator {
     ///
     /// @param from 0 for the first part, then the result of the previous call
     /// @param bytes the part ends soon after its elements have this size
-    /// @return where the next part begins; 0 if this is the last one
+    /// @return the start of the next part; 0 if this is the last one
     public long limitToPart(long from, int bytes) {
         return encoding == Encoding.QUICKLIST ? limitList(from, bytes) : limitTable(from, bytes);
     }
