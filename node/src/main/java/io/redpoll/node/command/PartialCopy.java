@@ -195,7 +195,7 @@ public final class PartialCopy {
         return isByMember || breakCopy();
     }
 
-    /// The target has the head of the list. Neither that nor the rest may become empty.
+    /// The target has the first [#position] elements of the list. A pop may remove elements of both parts.
     private boolean followList(String name, Arguments arguments) {
         long added = switch (name) {
             case "lpush", "lpushx", "rpush", "rpushx" -> arguments.count() - 2;
@@ -203,11 +203,23 @@ public final class PartialCopy {
                 arguments.count() == 2 ? -1 : -arguments.at(2).toLong();
             default -> 0;
         };
-        boolean isAtHead = name.startsWith("l");
-        position += isAtHead ? added : 0;
-        remaining += isAtHead ? 0 : added;
-        boolean isContinued = added != 0 && position > 0 && remaining > 0;
-        return isContinued ? isAtHead : breakCopy();
+        long length = position + remaining + added;
+        if (added == 0 || length <= 0) {
+            return breakCopy();
+        }
+        boolean isRepeated = name.startsWith("l") && position > 0;
+        if (isRepeated) {
+            position = Math.max(0, position + added);
+        } else if (position > length) {
+            text.array(3);
+            text.bulk("RPOP");
+            text.bulk(key);
+            text.bulk(position - length);
+            between.run();
+            position = length;
+        }
+        remaining = length - position;
+        return isRepeated;
     }
 
     private boolean followStream(Command command, Arguments arguments) {

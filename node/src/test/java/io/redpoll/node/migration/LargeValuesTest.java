@@ -1,5 +1,6 @@
 package io.redpoll.node.migration;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -92,8 +93,20 @@ class LargeValuesTest {
         }
 
         assertEqualValues();
-        var calls = cluster.atTarget.ask("INFO commandstats");
-        assertTrue(calls.contains("cmdstat_unlink:calls=1,"), calls);
+        assertCopiedOnce();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"LPOP", "RPOP"})
+    void listIsCopiedOnceIfAPopReachesIntoItsOtherPart(String pop) throws IOException {
+        begin(Value.LIST);
+
+        write(pop + " K " + (ELEMENTS - 100));
+        write("LPUSHX K head");
+
+        awaitMove();
+        assertEqualValues();
+        assertCopiedOnce();
     }
 
     @ParameterizedTest
@@ -103,9 +116,7 @@ class LargeValuesTest {
 
         write(value.breakingWrite);
 
-        Await.until(
-                "the slot has moved",
-                () -> cluster.atSource.ask("CLUSTER GETSLOTMIGRATIONS").contains("success"));
+        awaitMove();
         assertEqualValues();
     }
 
@@ -135,6 +146,17 @@ class LargeValuesTest {
         }
         assertEquals(reply.replace("{b}", "{c}"), cluster.atSource.ask(command.replace(" K", " {c}")));
         return true;
+    }
+
+    private void awaitMove() {
+        Await.until(
+                "the slot has moved",
+                () -> cluster.atSource.ask("CLUSTER GETSLOTMIGRATIONS").contains("success"));
+    }
+
+    private void assertCopiedOnce() throws IOException {
+        var calls = cluster.atTarget.ask("INFO commandstats");
+        assertTrue(calls.contains("cmdstat_unlink:calls=1,"), calls);
     }
 
     private void assertEqualValues() throws IOException {
