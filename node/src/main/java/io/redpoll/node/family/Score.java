@@ -1,5 +1,6 @@
 package io.redpoll.node.family;
 
+import io.redpoll.node.store.SortedSets;
 import static io.redpoll.node.command.CommandException.NOT_A_FLOAT;
 
 import io.redpoll.node.command.Call;
@@ -28,13 +29,29 @@ final class Score {
         call.reply().array((int) (withScores && call.reply().protocol() == 2 ? 2 * members : members));
     }
 
+    /// Replies with the current member of a set. A score that is stored as text is copied, because parsing and
+    /// formatting it would take a third of the command's time.
+    static void member(Call call, SortedSets set, boolean withScore) {
+        var text = withScore ? set.scoreText() : null;
+        if (text == null) {
+            member(call, set.member(), withScore ? set.score() : 0, withScore);
+        } else {
+            name(call, set.member(), withScore);
+            call.reply().real(text);
+        }
+    }
+
     static void member(Call call, Slice name, double score, boolean withScore) {
+        name(call, name, withScore);
+        if (withScore) {
+            call.reply().real(score);
+        }
+    }
+
+    private static void name(Call call, Slice name, boolean withScore) {
         if (withScore && call.reply().protocol() == 3) {
             call.reply().array(2);
         }
         call.reply().bulk(name);
-        if (withScore) {
-            call.reply().real(score);
-        }
     }
 }

@@ -104,7 +104,7 @@ public final class SortedSetRangeCommands implements Family {
         Score.begin(call, range.count(), wanted.withScores);
         set.walk(wanted.fromEnd ? range.last() : range.from(), wanted.fromEnd);
         for (long left = range.count(); left > 0 && set.next(); left--) {
-            Score.member(call, set.member(), wanted.withScores ? set.score() : 0, wanted.withScores);
+            Score.member(call, set, wanted.withScores);
         }
     }
 

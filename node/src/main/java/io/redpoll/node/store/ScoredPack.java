@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import org.jspecify.annotations.Nullable;
 import io.redpoll.proto.bytes.Doubles;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
@@ -47,6 +48,17 @@ final class ScoredPack {
         }
         Listpack.string(score, text);
         return Doubles.parse(text.address(), text.length());
+    }
+
+    /// The score as [Doubles] writes it, valid until the next call; null if it is stored as an integer.
+    @Nullable
+    Slice scoreText(long entry) {
+        long score = Listpack.next(entry);
+        if (Listpack.isNumber(score)) {
+            return null;
+        }
+        Listpack.string(score, text);
+        return text;
     }
 
     /// The member's bytes, valid until the next call.

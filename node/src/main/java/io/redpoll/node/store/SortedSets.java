@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import org.jspecify.annotations.Nullable;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Doubles;
@@ -188,6 +189,11 @@ public final class SortedSets {
 
     public double score() {
         return packed ? pack.score(at) : MemberTree.score(cursor.item());
+    }
+
+    /// The [#score()] as replies have it, if it is stored as text; otherwise null. Valid until the next step.
+    public @Nullable Slice scoreText() {
+        return packed ? pack.scoreText(at) : null;
     }
 
     /// Passes about `count` members to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;

@@ -348,6 +348,18 @@ public final class RespWriter {
         }
     }
 
+    /// Like [#real(String)].
+    public void real(Slice text) {
+        if (protocol < 3) {
+            bulk(text);
+            return;
+        }
+        ensure(text.length() + 3L);
+        Memory.putByte(at++, (byte) ',');
+        raw(text.address(), text.length());
+        crlf();
+    }
+
     /// A whole number of any length, given as digits.
     public void bigNumber(String digits) {
         if (protocol >= 3) {
