@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import io.redpoll.proto.process.MemoryCeiling;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
@@ -27,7 +28,7 @@ public record ProcessMemoryLimit(long bytes) {
 
     /// The limit that bin/launch found.
     public static ProcessMemoryLimit ofProcess() {
-        return new ProcessMemoryLimit(Long.getLong("redpoll.memory-limit", 0));
+        return new ProcessMemoryLimit(MemoryCeiling.LIMIT_BYTES);
     }
 
     /// Like [#ofProcess()]; without a limit, all memory of the machine.

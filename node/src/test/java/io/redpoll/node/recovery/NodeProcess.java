@@ -78,6 +78,32 @@ public final class NodeProcess implements AutoCloseable {
                 "127.0.0.1");
     }
 
+    /// Starts a node as `bin/launch` does in a container with this memory limit. Nothing kills the node at the limit, so
+    /// a test checks [#peakMib()].
+    public static NodeProcess limitedTo(int mib, Path directory, String... directives) throws IOException {
+        var command = new ArrayList<>(launchCommand());
+        int heapMib = mib / 4;
+        command.addAll(
+                2,
+                List.of(
+                        "-Dredpoll.memory-limit=" + ((long) mib << 20),
+                        "-Xms" + Math.min(96, heapMib) + "m",
+                        "-Xmx" + heapMib + "m"));
+        return new NodeProcess(directory, directory.resolve("node.log"), command, directives);
+    }
+
+    /// The most resident memory so far, without mapped files, which the kernel could take back.
+    public long peakMib() throws IOException {
+        return statusMib("VmHWM") - statusMib("RssFile");
+    }
+
+    /// A field of the process's status in /proc.
+    long statusMib(String field) throws IOException {
+        var status = Files.readString(Path.of("/proc/" + pid() + "/status"));
+        var line = Pattern.compile(field + ":\\s*(\\d+) kB").matcher(status);
+        return Long.parseLong(line.results().findFirst().orElseThrow().group(1)) >> 10;
+    }
+
     /// Sets the same variables as `bin/launch`: how much memory a node takes depends on them.
     private static void setVariables(Map<String, String> environment) throws IOException {
         var exports = EXPORT.matcher(Files.readString(Path.of("../bin/launch")))
