@@ -50,6 +50,21 @@ public final class RespClient implements AutoCloseable {
         return in.readNBytes(Integer.parseInt(replies.line().substring(1)) + 2);
     }
 
+    /// Returns a numeric field of INFO.
+    public long info(String field) throws IOException {
+        var text = new String(askBytes("INFO"), StandardCharsets.UTF_8);
+        return text.lines()
+                .filter(line -> line.startsWith(field + ":"))
+                .mapToLong(line -> Long.parseLong(line.substring(field.length() + 1)))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("INFO has no " + field + ": " + text));
+    }
+
+    /// Sends inline commands in one piece; `\r\n` separates them.
+    public void sendInline(String lines) throws IOException {
+        sendRaw((lines + "\r\n").getBytes(StandardCharsets.UTF_8));
+    }
+
     /// Sends a command, with arguments separated by blanks; an argument in double quotes may contain blanks and `\n`,
     /// `\r`, `\xhh`.
     public void send(String line) throws IOException {

@@ -52,6 +52,7 @@ public final class Call implements Arguments {
     private static final int SECRETS_LAST = Long.SIZE - 1;
 
     private final Options options = new Options(this);
+    private final CommandMemory memory = new CommandMemory(this);
     private final KeyPositions positions = new KeyPositions();
     private final DispatchControl control;
     private final @Nullable Access access;
@@ -223,14 +224,25 @@ public final class Call implements Arguments {
     /// @return the approximate number of heap bytes that the copies will take
     /// @throws CommandException if the arguments are too large
     public long requireShort(int from) {
-        long bytes = 0;
-        for (int i = from; i < count; i++) {
-            bytes += TEXT_BYTES + at(i).length();
-        }
+        long bytes = (long) TEXT_BYTES * (count - from) + bytesFrom(from);
         if (bytes > TEXTS_BYTES_MAX) {
             throw CommandException.TEXTS_TOO_LONG;
         }
+        memory.reserveHeap(4 * bytes); // two bytes for a character, and a copy in lower case
         return bytes;
+    }
+
+    /// The total length of the arguments from an index on.
+    public long bytesFrom(int from) {
+        long bytes = 0;
+        for (int i = from; i < count; i++) {
+            bytes += at(i).length();
+        }
+        return bytes;
+    }
+
+    public CommandMemory memory() {
+        return memory;
     }
 
     public Session session() {
@@ -386,6 +398,7 @@ public final class Call implements Arguments {
     public void expectReply(long bytes, long elements) {
         if (bytes > REPLY_ON_LOOP_BYTES_MAX) {
             expectBytes(bytes);
+            memory.reserve(command.isWrite ? 2 * bytes : 0); // the elements may also go to a key or the journal
             session.reserveReply(bytes + elements * REPLY_BYTES_FOR_AN_ELEMENT);
         }
     }
@@ -410,6 +423,7 @@ public final class Call implements Arguments {
         if ((!isFromServer() || isFromSlotMigration()) && !control.hasRoom(bytes)) {
             throw CommandException.OUT_OF_MEMORY;
         }
+        memory.reserve(bytes);
     }
 
     /// The dispatcher, for commands that need it.

@@ -47,12 +47,15 @@ public record ProcessMemoryLimit(long bytes) {
         return Math.max(left, bytes * DATA_PERCENT_MIN / 100);
     }
 
-    /// The most memory that data may use, even in the middle of a command: half of the memory for buffers more than
-    /// `maxmemory` or its default.
-    ///
-    /// @param maxmemoryBytes as configured
-    public long dataBytesMax(long maxmemoryBytes) {
-        return bytes == 0 ? Long.MAX_VALUE : Math.max(maxmemoryBytes, maxmemoryBytes()) + bufferBytes() / 2;
+    /// The most memory that data may use between commands, whatever `maxmemory` says: half of the memory for buffers
+    /// more than its default.
+    public long dataBytesMax() {
+        return bytes == 0 ? Long.MAX_VALUE : maxmemoryBytes() + bufferBytes() / 2;
+    }
+
+    /// Like [#dataBytesMax()], in the middle of a command. A replica with the same limit has room for that much.
+    public long dataBytesMaxWithinCommand() {
+        return bytes == 0 ? Long.MAX_VALUE : dataBytesMax() + bufferBytes() / 4;
     }
 
     /// The memory for buffers outside the heap; 0 if there is no limit.
@@ -68,7 +71,7 @@ public record ProcessMemoryLimit(long bytes) {
         return bytes == 0 ? bytesMax : Math.min(bytesMax, bufferBytes() / parts);
     }
 
-    /// A warning for the operator if the kernel may kill the process before `maxmemory` is reached, or if the limit
+    /// A warning for the operator if the process is full before `maxmemory` is reached, or if the limit
     /// leaves next to nothing for data.
     ///
     /// @param maxmemoryBytes as configured; 0 if there is none
@@ -84,7 +87,7 @@ public record ProcessMemoryLimit(long bytes) {
                                     .formatted(bytes / MIB, maxmemoryBytes() / MIB, RECOMMENDED_BYTES_MIN / MIB));
         }
         return Optional.of(
-                "maxmemory is %s, but of the %d MiB that this process may use, %d MiB are left for data: the kernel may kill it. Lower maxmemory, or raise the limit"
+                "maxmemory is %s, but of the %d MiB that this process may use, %d MiB are left for data: it may evict keys or refuse writes from there on. Lower maxmemory, or raise the limit"
                         .formatted(
                                 maxmemoryBytes == 0 ? "0 (no limit)" : maxmemoryBytes / MIB + " MiB",
                                 bytes / MIB,

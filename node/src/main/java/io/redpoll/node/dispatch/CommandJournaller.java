@@ -22,6 +22,9 @@ final class CommandJournaller {
     /// replicas and files need memory for all of it.
     private static final long GROUP_BYTES_MAX = 512L << 20;
 
+    /// A record up to this size always finds room, so that deleting keys works in a full process.
+    private static final int SMALL_GROUP_BYTES_MAX = 256 << 10;
+
     private final Journal journal;
     private final long groupBytesMax;
     private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
@@ -154,12 +157,12 @@ final class CommandJournaller {
         if (groupCount == 0 || !call.command().isWrite) {
             return;
         }
-        long bytes = group.size();
-        for (int i = 0; i < call.count(); i++) {
-            bytes += call.at(i).length();
-        }
+        long bytes = group.size() + call.bytesFrom(0);
         if (bytes > groupBytesMax) {
             throw CommandException.TRANSACTION_TOO_LONG;
+        }
+        if (bytes > SMALL_GROUP_BYTES_MAX) {
+            call.memory().require(2 * bytes); // for the journal's copy; a replica needs two
         }
     }
 

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
@@ -242,6 +243,10 @@ public final class DispatchContext implements AutoCloseable {
     public void awaitEvictions() {
         evicting.writeLock().lock();
         evicting.writeLock().unlock();
+    }
+
+    Notifications notifications() {
+        return keyChanges.notifications();
     }
 
     KeyWaits keyWaits() {

@@ -51,7 +51,7 @@ public final class Dispatcher implements Runner {
     /// slot.
     private static final int ARGUMENTS_OF_STAYING_MAX = 20_000;
 
-    /// How long to wait before checking again for a newer cluster map, or for the end of a MIGRATE.
+    /// How long to wait before checking again for a newer cluster map, for the end of a MIGRATE, or for memory.
     private static final long ROUTE_RETRY_MS = 2;
 
     private final CommandFinder finder;
@@ -78,6 +78,7 @@ public final class Dispatcher implements Runner {
     private final SessionWatches watchedKeys;
     private final TransactionDispatcher transactions;
     private final MovingKeys moving;
+    private final MemoryBackPressure memory;
 
     /// The map that was used to route the batch's commands. If it has changed since, a command is routed again when its
     /// slot is locked.
@@ -119,11 +120,12 @@ public final class Dispatcher implements Runner {
         var recorder = new CommandJournaller(shared.journal());
         this.held = new HeldSlots(keyspace.locks(), shared.longCommands());
         this.moving = new MovingKeys(access, shared.keysInTransit());
+        this.memory = new MemoryBackPressure(keyspace);
         this.slots = state.slots();
         this.ready = new ReadyKeys(shared.keyWaits());
         this.execution = new Execution(shared, access, recorder, notifier, ready, counters);
         this.watchedKeys = new SessionWatches(state, shared.watches(), access, held);
-        this.transactions = new TransactionDispatcher(this, state, access, held, recorder, timer, watchedKeys, moving);
+        this.transactions = new TransactionDispatcher(this, shared, access, held, recorder, timer, watchedKeys, moving);
         this.control = new DispatcherServices(
                 this,
                 shared,
@@ -179,6 +181,7 @@ public final class Dispatcher implements Runner {
     public int run(Session session, Requests requests) {
         nowMs = clock.nowMs();
         slots = state.slots();
+        memory.update(nowMs);
         int count = requests.count();
         prepare(session, requests, count);
         invalidator.beginBatch(session);
@@ -560,20 +563,27 @@ public final class Dispatcher implements Runner {
     /// @throws CommandException if there is no memory for a write that may need some
     private void makeRoom(Command command, Session session) {
         makeRoom(command.isWrite && command.has(Flag.GROWS), session);
+        if (!hasRoom && command.group() == Group.SCRIPTING && memory.isWorthWaiting()) {
+            throw Route.MEMORY_IS_SHORT;
+        }
     }
 
     /// @param grows whether the command needs memory, so that it is refused if none can be freed
     void makeRoom(boolean grows, Session session) {
         hasRoom = true;
-        if (!keyspace.isOverLimit()) {
+        boolean isShort = memory.isShort() && session.caller() == Caller.CLIENT;
+        if (!keyspace.isOverLimit() && !isShort) {
             return;
         }
         held.release();
         access.begin(0, nowMs);
-        hasRoom = shared.makeRoom(access);
+        hasRoom = shared.makeRoom(access) && !isShort;
         // Invalidations of evicted keys precede the reply, and are sent even if the command fails.
         mark = session.reply().size();
         if (!hasRoom && grows) {
+            if (isShort && memory.isWorthWaiting()) {
+                throw Route.MEMORY_IS_SHORT;
+            }
             var others = shared.longCommands();
             throw others.isEverythingHeld() && !session.isOffloaded()
                     ? others.refusal()

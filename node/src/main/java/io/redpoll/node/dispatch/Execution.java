@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -38,6 +39,7 @@ final class Execution implements KeyChangeListener {
     private final Access access;
     private final CommandJournaller recorder;
     private final ChangeNotifier notifier;
+    private final Notifications notifications;
     private final Invalidator invalidator;
 
     private final KeyWaits waits;
@@ -63,6 +65,7 @@ final class Execution implements KeyChangeListener {
         this.access = access;
         this.recorder = recorder;
         this.notifier = notifier;
+        this.notifications = shared.notifications();
         this.invalidator = notifier.invalidator();
 
         this.waits = shared.keyWaits();
@@ -113,6 +116,14 @@ final class Execution implements KeyChangeListener {
 
     /// Like [#run(Call, int, long, int, long)], with another handler: the one that retries a blocked command.
     void run(Call call, Handler handler, int slot, long start, int length, long nowMs) {
+        try {
+            runAndJournal(call, handler, slot, start, length, nowMs);
+        } finally {
+            call.memory().release();
+        }
+    }
+
+    private void runAndJournal(Call call, Handler handler, int slot, long start, int length, long nowMs) {
         if (running != call) { // written only then: a dispatcher has few calls
             running = call;
         }
@@ -133,6 +144,10 @@ final class Execution implements KeyChangeListener {
             if (command.isWrite && access.keys().isSnapshotRunning()) {
                 expectCopies(call);
             }
+            if (command.isWrite && notifications.isOn() && command.mayMoveToWorker() && !command.has(Flag.BLOCKING)) {
+                call.expect(notifications.matchingSteps(call));
+            }
+            call.memory().reserveForArguments(length);
             handler.run(call);
         } catch (OffloadException beginsAgain) {
             assert access.changes() == 0 : command + " has changed data and is to begin again";
@@ -227,6 +242,14 @@ final class Execution implements KeyChangeListener {
     public void copying(long bytes) {
         if (running != null && access.changes() == 0) {
             running.expectBytes(bytes);
+            running.memory().reserve(bytes);
+        }
+    }
+
+    @Override
+    public void building(long bytes) {
+        if (running != null && access.changes() == 0) {
+            running.memory().require(bytes);
         }
     }
 

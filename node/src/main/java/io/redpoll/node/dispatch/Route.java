@@ -27,6 +27,9 @@ final class Route {
     /// sent to a client.
     static final CommandException IN_TRANSIT = new CommandException("TRYAGAIN Held back");
 
+    /// The command is tried again soon: see [MemoryBackPressure]. Never sent to a client.
+    static final CommandException MEMORY_IS_SHORT = new CommandException("TRYAGAIN Held back");
+
     /// How long a client that was redirected here by ASK waits for a newer map.
     private static final long MAP_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -37,7 +40,7 @@ final class Route {
 
     /// Whether a command must be tried again instead of answered.
     static boolean isHeldBack(CommandException outcome) {
-        return outcome == LATER || outcome == MAP_IS_OLD || outcome == IN_TRANSIT;
+        return outcome == LATER || outcome == MAP_IS_OLD || outcome == IN_TRANSIT || outcome == MEMORY_IS_SHORT;
     }
 
     /// Returns the redirect or the error for a command, or null if this node runs it. If [#isHeldBack] is true for the

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.pubsub.Notifications;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
@@ -31,6 +32,7 @@ final class TransactionDispatcher {
 
     private final Dispatcher dispatcher;
     private final ServingState state;
+    private final Notifications notifications;
     private final Access access;
     private final HeldSlots held;
     private final CommandJournaller recorder;
@@ -44,7 +46,7 @@ final class TransactionDispatcher {
 
     TransactionDispatcher(
             Dispatcher dispatcher,
-            ServingState state,
+            DispatchContext shared,
             Access access,
             HeldSlots held,
             CommandJournaller recorder,
@@ -52,7 +54,8 @@ final class TransactionDispatcher {
             SessionWatches watchedKeys,
             MovingKeys moving) {
         this.dispatcher = dispatcher;
-        this.state = state;
+        this.state = shared.state();
+        this.notifications = shared.notifications();
         this.access = access;
         this.held = held;
         this.recorder = recorder;
@@ -215,6 +218,7 @@ final class TransactionDispatcher {
             }
             var queuedCall = callOf(session, command, i);
             steps += STEPS_OF_AN_ARGUMENT * queuedCall.count() + steps(command, queuedCall);
+            steps += notifications.matchingSteps(queuedCall);
         }
         return steps > Call.STEPS_ON_LOOP_MAX;
     }

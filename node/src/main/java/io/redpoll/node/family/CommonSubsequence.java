@@ -65,6 +65,11 @@ final class CommonSubsequence {
         }
     }
 
+    /// An upper estimate of the memory for two strings: a row of bits for each byte of the first, and the masks.
+    static long bytesFor(Slice one, Slice other) {
+        return (one.length() + 260L) * (other.length() / Byte.SIZE + 2 * Long.BYTES);
+    }
+
     private long allocate(long bytes) {
         return arena.allocate(Math.max(8, bytes), 8).address();
     }

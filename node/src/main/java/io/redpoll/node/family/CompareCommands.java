@@ -147,6 +147,7 @@ public final class CompareCommands implements Family {
             throw CommandException.error("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
         }
         call.expect((long) one.length() * other.length() / PAIRS_COMPARED_IN_A_STEP + one.length() + other.length());
+        call.memory().reserve(CommonSubsequence.bytesFor(one, other));
         try (var arena = Arena.ofConfined()) {
             var common = new CommonSubsequence(one, other, arena);
             if (length) {

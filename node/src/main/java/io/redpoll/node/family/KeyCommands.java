@@ -183,6 +183,9 @@ public final class KeyCommands implements Family {
             throw SAME_OBJECT;
         }
         call.expectValue(call.at(1), BYTES_COPIED_IN_A_STEP);
+        if (call.keys().type(call.at(1)) != Type.STRING) { // the store announces the copy of a string
+            call.memory().reserve(call.keys().bytes(call.at(1), Long.MAX_VALUE));
+        }
         boolean copied = (replace || !call.keys().existsIn(database, call.at(2)))
                 && call.keys().copy(call.at(1), call.at(2), database);
         call.reply().integer(copied ? 1 : 0);

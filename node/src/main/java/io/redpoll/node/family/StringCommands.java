@@ -427,6 +427,7 @@ public final class StringCommands implements Family {
             if (added > 0 && !call.control().isBelowCeiling(added)) {
                 throw CommandException.OUT_OF_MEMORY;
             }
+            call.memory().reserve(added);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.redpoll.node.pubsub;
 
+import io.redpoll.node.command.Call;
 import io.redpoll.node.config.EventClass;
 import io.redpoll.node.config.EventClasses;
 import io.redpoll.node.store.Event;
@@ -23,6 +24,27 @@ public final class Notifications {
     /// Whether any event may be published.
     public boolean isOn() {
         return on;
+    }
+
+    /// Estimates the work of comparing all patterns with the channels to which a command publishes, itself or by the
+    /// events of its keys, in the steps of [Call#expect(long)].
+    public long matchingSteps(Call call) {
+        var command = call.command();
+        if (channels.patternCount() == 0) {
+            return 0;
+        }
+        if (command.originalName().equals("publish")) {
+            return channels.matchingSteps(call.at(1));
+        }
+        long steps = 0;
+        if (on && command.isWrite && command.hasKeys()) {
+            var keys = call.positions();
+            command.findKeys(call, keys);
+            for (int i = 0; i < keys.count(); i++) {
+                steps += channels.matchingSteps(call.at(keys.at(i)));
+            }
+        }
+        return steps;
     }
 
     /// Whether the event must be published, and there may be subscribers.

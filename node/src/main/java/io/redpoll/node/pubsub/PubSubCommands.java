@@ -134,9 +134,15 @@ public final class PubSubCommands implements Family {
     /// Replies with the number of clients of this node that got the message.
     void publish(Call call) {
         call.expect(channels.matchingSteps(call.at(1)));
+        reserveCopies(call);
         int receivers = channels.publish(call.at(1), call.at(2));
         broadcast.published(call.at(1), call.at(2));
         call.reply().integer(receivers);
+    }
+
+    /// A message is copied to the heap for subscribers, for other nodes, and for replicas that speak RESP.
+    private static void reserveCopies(Call call) {
+        call.memory().reserveHeap(3L * Math.min(call.at(2).length(), Channels.MESSAGE_BYTES_MAX));
     }
 
     final Command spublish = runs("spublish shardchannel:key message", PUBSUB, LOADING, STALE, FAST, MAY_REPLICATE)
@@ -147,6 +153,7 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void spublish(Call call) {
+        reserveCopies(call);
         int receivers = channels.publishInShard(call.at(1), call.at(2));
         broadcast.publishedInShard(call.at(1), call.at(2));
         call.reply().integer(receivers);

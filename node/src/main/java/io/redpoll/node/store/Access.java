@@ -414,6 +414,16 @@ public final class Access {
         }
     }
 
+    /// Like [#copying(long)], for a new string of this length.
+    void filling(long bytes) {
+        listener.copying(bytes);
+    }
+
+    /// See [KeyChangeListener#building(long)].
+    void building(long bytes) {
+        listener.building(bytes);
+    }
+
     /// Called before expired fields of a hash are removed.
     ///
     /// @param all whether the hash has no other fields

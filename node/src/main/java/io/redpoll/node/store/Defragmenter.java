@@ -1,5 +1,7 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.memory.NativeHeap;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.Slab;
 import java.util.concurrent.TimeUnit;
@@ -83,7 +85,7 @@ public final class Defragmenter implements AutoCloseable {
     public void wakeIfDue() {
         wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
         boolean hasMoreWaste = wasteBytes() - wasteLeftBytes >= config.defrag().ignoreBytes();
-        if (sleeps && (hasMoreWaste || System.nanoTime() - sleepsUntilNs >= 0) && isDue()) {
+        if (sleeps && (hasMoreWaste || MemoryCeiling.PROCESS.isNear() || System.nanoTime() - sleepsUntilNs >= 0) && isDue()) {
             LockSupport.unpark(thread);
         }
     }
@@ -120,11 +122,22 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     private boolean isDue() {
-        return !closed && config.defrag().isDue(slab.used(), slab.reserved());
+        return !closed && (isUrgent() || config.defrag().isDue(slab.used(), slab.reserved()));
+    }
+
+    /// Whether the process has little memory left, or less than is wasted. Defragmentation then runs without pauses,
+    /// whatever is configured, because writes would soon be refused.
+    private boolean isUrgent() {
+        return MemoryCeiling.PROCESS.isNear() || !MemoryCeiling.PROCESS.hasRoom(wasteBytes());
     }
 
     /// Empties some regions; returns whether that freed enough memory.
     boolean round() {
+        boolean isUrgent = isUrgent();
+        if (isUrgent) {
+            slab.discardEmptyRegions();
+            NativeHeap.trim();
+        }
         releaseCaches.run();
         var access = keyspace.access();
         var freed = slab.cache();
@@ -137,7 +150,7 @@ public final class Defragmenter implements AutoCloseable {
                 resumedNs = began;
                 var walk = access.defragWalk(freed, evacuation, () -> rest(began));
                 try {
-                    walk.run(() -> closed || !config.defrag().active());
+                    walk.run(() -> closed || !(config.defrag().active() || isUrgent));
                 } finally {
                     freed.releaseCachedBlocks();
                     int emptied = evacuation.end();
@@ -166,7 +179,7 @@ public final class Defragmenter implements AutoCloseable {
         if (worked < WORK_NS) {
             return;
         }
-        int percent = config.defrag().effortPercent(slab.used(), slab.reserved(), config.maxmemoryBytes());
+        int percent = isUrgent() ? 100 : config.defrag().effortPercent(slab.used(), slab.reserved(), config.maxmemoryBytes());
         var before = statistics;
         statistics = new Statistics(
                 percent,

@@ -40,6 +40,11 @@ public interface KeyChangeListener {
     /// as in [#removingMany()].
     default void copying(long bytes) {}
 
+    /// Called before a temporary result gets another element. May throw to stop the command.
+    ///
+    /// @param bytes the memory that the result needs to be completed with that element
+    default void building(long bytes) {}
+
     /// Like [#removed(int, Slice, Removal)], but for expired fields of a hash.
     ///
     /// @param all whether these are the last fields, so that the key is removed, too

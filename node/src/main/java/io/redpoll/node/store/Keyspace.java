@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.memory.Slab;
@@ -35,6 +36,11 @@ public final class Keyspace {
     private final Slab slab;
     private final Clock clock;
     private final SlotLocks locks = new SlotLocks();
+    /// The most data that fits below the [MemoryCeiling], and the room from which that was computed.
+    private volatile long fittingBytes = PROCESS_LIMIT.dataBytesMax();
+
+    private volatile long seenRoomBytes;
+
     private volatile IntPredicate retained = slot -> false;
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
     private final AtomicReferenceArray<@Nullable Database> databases;
@@ -171,24 +177,41 @@ public final class Keyspace {
 
     /// Whether a write that needs memory must first call [#evict(Access)]. Fast; needs no lock.
     public boolean isOverLimit() {
-        long limit = config.maxmemoryBytes();
-        return limit != 0 && isAbove(limit, slab.used());
+        long limit = limitBytes();
+        return limit != Long.MAX_VALUE && isAbove(limit, slab.used());
+    }
+
+    /// `maxmemory`, or less if the process has no room for it; `Long.MAX_VALUE` for no limit.
+    private long limitBytes() {
+        long configured = config.maxmemoryBytes();
+        return configured == 0 ? fittingBytes : Math.min(configured, fittingBytes);
+    }
+
+    /// Adapts the limit for eviction to the memory that everything else leaves to the allocator. A tenth of that counts
+    /// as free space in spans, which defragmentation does not remove. Fast; from any thread.
+    public void followCeiling() {
+        long room = MemoryCeiling.PROCESS.roomBytes();
+        if (room != seenRoomBytes && PROCESS_LIMIT.bytes() > 0) {
+            seenRoomBytes = room;
+            long max = PROCESS_LIMIT.dataBytesMax();
+            fittingBytes = Math.clamp((slab.reserved() + room) / 10 * 9, max / 2, max);
+        }
     }
 
     /// The memory use that a command, transaction or script must not exceed if it begins now. Keys are evicted only
     /// between them, so each may add `maxmemory` once more, unless the process has no room for that.
     public long ceilingBytes() {
         long limit = config.maxmemoryBytes();
-        return limit == 0 || limit > Long.MAX_VALUE / 2
+        long doubled = limit == 0 || limit > Long.MAX_VALUE / 2
                 ? Long.MAX_VALUE
-                : Math.min(
-                        PROCESS_LIMIT.dataBytesMax(limit),
-                        Math.max(limit, slab.used()) + Math.max(limit, HEADROOM_BYTES_MIN));
+                : Math.max(limit, slab.used()) + Math.max(limit, HEADROOM_BYTES_MIN);
+        return Math.min(doubled, PROCESS_LIMIT.dataBytesMaxWithinCommand());
     }
 
-    /// Whether memory use would exceed a [ceiling][#ceilingBytes()] with this many more bytes. Needs no lock.
+    /// Whether this many more bytes would exceed a [ceiling][#ceilingBytes()], or that of the process. Needs no lock.
     public boolean exceeds(long ceilingBytes, long moreBytes) {
-        return ceilingBytes != Long.MAX_VALUE && isAbove(ceilingBytes, slab.used() + moreBytes);
+        return (ceilingBytes != Long.MAX_VALUE && isAbove(ceilingBytes, slab.used() + moreBytes))
+                || !MemoryCeiling.PROCESS.hasRoom(moreBytes);
     }
 
     /// Whether memory use exceeds the limit. Memory that is being freed in the background counts as free.
@@ -446,8 +469,8 @@ public final class Keyspace {
     }
 
     boolean isOverLimitExactly() {
-        long limit = config.maxmemoryBytes();
-        return limit != 0 && isAbove(limit, slab.usedExactly());
+        long limit = limitBytes();
+        return limit != Long.MAX_VALUE && isAbove(limit, slab.usedExactly());
     }
 
     void forget(Access access) {

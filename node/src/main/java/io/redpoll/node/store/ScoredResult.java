@@ -9,6 +9,9 @@ import io.redpoll.proto.bytes.Slice;
 /// Call [#begin()], add members in any order, call [#sort()], then either [#store(Slice, Event)] or iterate. Always
 /// call [#close()]. Used by one thread.
 public final class ScoredResult implements AutoCloseable {
+    /// About what [#sort()] allocates.
+    private static final long SORTED_BYTES_PER_MEMBER = 32;
+
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
@@ -54,6 +57,7 @@ public final class ScoredResult implements AutoCloseable {
 
     /// Sets the score of a member, which is added if it is new.
     public void put(Slice name, double score) {
+        access.building(name.length() + SORTED_BYTES_PER_MEMBER * count());
         members.note(name, score);
     }
 

@@ -35,6 +35,7 @@ public final class SetBuilder implements AutoCloseable {
         if (members.find(name) != 0) {
             return false;
         }
+        access.building(name.length());
         members.add(name, 0, 0);
         return true;
     }

@@ -1,5 +1,7 @@
 package io.redpoll.node.command;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -149,8 +151,9 @@ class LoopTimeTest {
         }
     }
 
-    @Test
-    void matchingOfManyPatternsLeavesTheEventLoop() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"PUBLISH @ set", "MULTI\r\nPUBLISH @ set\r\nEXEC", "SET @ 1", "MULTI\r\nSET @ 1\r\nEXEC"})
+    void matchingOfManyPatternsLeavesTheEventLoop(String requests) throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS);
                 var subscriber = new RespClient(node.port());
@@ -158,14 +161,15 @@ class LoopTimeTest {
             for (int i = 0; i < 500; i++) {
                 subscriber.ask("PSUBSCRIBE *x" + i);
             }
+            peer.ask("CONFIG SET notify-keyspace-events KA");
             long loop = loops().stream()
                     .filter(id -> !before.contains(id))
                     .findFirst()
                     .orElseThrow();
 
-            long tookNs = withoutReplies(peer, loop, () -> peer.send("PUBLISH " + "n".repeat(60_000) + "x17 text"));
+            long tookNs = withoutReplies(peer, loop, () -> peer.sendInline(requests.replace("@", "n".repeat(60_000) + "x17")));
 
-            assertTrue(subscriber.read().endsWith("x17, $text]"));
+            assertTrue(subscriber.read().endsWith("x17, $set]"));
             assertTrue(tookNs < ONCE_NS_MAX, tookNs + " ns");
         }
     }

@@ -1,0 +1,98 @@
+package io.redpoll.node.command;
+
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/// The memory that a command reserves until it ends. It must do so before it changes anything: if the memory is not
+/// free, the command starts again on a worker thread, waits there for a moment, and then fails. Commands that a master
+/// has accepted reserve nothing, because they must run. Used by the thread of its [Call].
+public final class CommandMemory {
+    /// Smaller amounts fit into the margins of the [MemoryCeiling] and the [HeapBudget].
+    private static final int UNRESERVED_BYTES_MAX = 1 << 20;
+
+    private static final int UNRESERVED_HEAP_BYTES_MAX = 128 << 10;
+
+    /// What any command may need for each argument: to parse it in the heap, and to store it as an element.
+    private static final int ARGUMENT_BYTES = 64;
+
+    /// A write's arguments are copied to the value, to its record, and to the journal.
+    private static final int COPIES_OF_A_WRITE = 3;
+
+    private static final int RETRIES = 200;
+    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    private final Call call;
+    private final HeapAccount heap = HeapBudget.COMMANDS.open();
+    private long reservedBytes;
+    private boolean isInUse;
+
+    CommandMemory(Call call) {
+        this.call = call;
+    }
+
+    /// Reserves what every command needs for its arguments.
+    ///
+    /// @param requestBytes the size of the request; 0 if it is not known
+    public void reserveForArguments(int requestBytes) {
+        long overhead = (long) ARGUMENT_BYTES * call.count();
+        reserveHeap(overhead);
+        if (call.command().isWrite) {
+            reserve(overhead + COPIES_OF_A_WRITE * (requestBytes > 0 ? requestBytes : call.bytesFrom(0)));
+        }
+    }
+
+    /// Reserves memory outside the heap.
+    ///
+    /// @throws CommandException if the process has no room
+    public void reserve(long bytes) {
+        if (bytes > UNRESERVED_BYTES_MAX && !call.isFromServer()) {
+            var ceiling = MemoryCeiling.PROCESS;
+            acquire(() -> ceiling.tryReserve(bytes), bytes < ceiling.bytes() / 4);
+            reservedBytes += bytes;
+        }
+    }
+
+    /// Like [#reserve(long)], in the heap.
+    public void reserveHeap(long bytes) {
+        if (bytes > UNRESERVED_HEAP_BYTES_MAX && !call.isFromServer()) {
+            acquire(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
+        }
+    }
+
+    /// Checks that the process has room now, for memory outside the heap that grows in small steps.
+    ///
+    /// @throws CommandException if it has none
+    public void require(long bytes) {
+        if (!MemoryCeiling.PROCESS.hasRoom(bytes) && !call.isFromServer()) {
+            throw CommandException.NEEDS_TOO_MUCH;
+        }
+    }
+
+    private void acquire(BooleanSupplier attempt, boolean mayFitLater) {
+        var session = call.session();
+        for (int retries = 0; !attempt.getAsBoolean(); retries++) {
+            if (mayFitLater && call.command().mayMoveToWorker() && call.command().hasKeys()) {
+                call.expect(Long.MAX_VALUE);
+            }
+            if (!mayFitLater || !session.isOffloaded() || session.isQueueing() || retries == RETRIES) {
+                throw CommandException.NEEDS_TOO_MUCH;
+            }
+            LockSupport.parkNanos(RETRY_NS);
+        }
+        isInUse = true;
+    }
+
+    /// Called when the command has ended and is in the journal.
+    public void release() {
+        if (isInUse) {
+            MemoryCeiling.PROCESS.release(reservedBytes);
+            heap.release(heap.usedBytes());
+            reservedBytes = 0;
+            isInUse = false;
+        }
+    }
+}

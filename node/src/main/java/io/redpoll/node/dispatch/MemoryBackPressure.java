@@ -1,0 +1,40 @@
+package io.redpoll.node.dispatch;
+
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.proto.process.MemoryCeiling;
+
+/// Makes writes wait while the process is near its [MemoryCeiling]. That is usually over soon, when memory has been
+/// defragmented or a client was closed. If it is not, they are refused. Each dispatcher has one instance.
+final class MemoryBackPressure {
+    private static final long WAIT_MS_MAX = 5_000;
+
+    /// After this time without a command, an earlier shortage says nothing about the present one.
+    private static final long GAP_MS_MAX = 1_000;
+
+    private final Keyspace keyspace;
+    private boolean isShort;
+    private long shortSinceMs;
+    private long lastMs;
+
+    MemoryBackPressure(Keyspace keyspace) {
+        this.keyspace = keyspace;
+    }
+
+    /// Called before each batch of commands.
+    void update(long nowMs) {
+        if (MemoryCeiling.LIMIT_BYTES > 0) {
+            keyspace.followCeiling();
+            shortSinceMs = isShort && Math.abs(nowMs - lastMs) < GAP_MS_MAX ? shortSinceMs : nowMs;
+            lastMs = nowMs;
+            isShort = MemoryCeiling.PROCESS.isNear();
+        }
+    }
+
+    boolean isShort() {
+        return isShort;
+    }
+
+    boolean isWorthWaiting() {
+        return isShort && lastMs - shortSinceMs < WAIT_MS_MAX;
+    }
+}

@@ -1,0 +1,44 @@
+package io.redpoll.proto.process;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+class MemoryCeilingTest {
+    private static final long MIB = 1 << 20;
+
+    private long usedBytes;
+    private long nowNs;
+    private final MemoryCeiling ceiling = new MemoryCeiling(256 * MIB, () -> usedBytes, () -> nowNs);
+
+    @Test
+    void reservedMemoryIsNotGrantedTwice() {
+        usedBytes = ceiling.bytes() - 50 * MIB;
+
+        assertTrue(ceiling.tryReserve(30 * MIB));
+        assertFalse(ceiling.tryReserve(30 * MIB));
+        ceiling.release(30 * MIB);
+        assertTrue(ceiling.tryReserve(50 * MIB));
+    }
+
+    @Test
+    void noticesGrowthBeforeItExceedsTheCeiling() {
+        while (!ceiling.isNear()) {
+            usedBytes += MIB;
+            nowNs += 500_000;
+        }
+
+        assertEquals(ceiling.bytes() - usedBytes, ceiling.roomBytes());
+        assertTrue(ceiling.hasRoom(MIB));
+    }
+
+    @Test
+    void withoutALimitEverythingFits() {
+        var unlimited = new MemoryCeiling(0, () -> Long.MAX_VALUE, () -> nowNs);
+
+        assertTrue(unlimited.tryReserve(1L << 50));
+        assertFalse(unlimited.isNear());
+    }
+}
