@@ -1,5 +1,8 @@
 package io.redpoll.node.command;
 
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.HeapAccount;
 import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.config.ProcessMemoryLimit;
@@ -26,11 +29,19 @@ public final class ClientBudget {
     private static final Logger LOG = Logger.getLogger(ClientBudget.class.getName());
 
     /// The approximate heap memory that an idle connection needs.
-    private static final int SESSION_BYTES = 2048;
+    public static final int SESSION_BYTES = 2048;
 
-    /// The share of the heap for all clients together. The rest is for scripts, for the node itself, and for
-    /// garbage.
-    private static final long HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+    /// The rest of the clients' share is for those that are being closed, and still hold their memory.
+    private static final long HEAP_BYTES_MAX = HeapBudget.CLIENTS.bytesMax() / 5 * 4;
+
+    /// How many connections fit into the heap, if a tenth is left for what they keep.
+    public static final int CONNECTIONS_MAX = (int) (HEAP_BYTES_MAX / 10 * 9 / SESSION_BYTES);
+
+    /// How much the buffers of all clients may grow between two checks.
+    private static final int UNCHECKED_BYTES_MAX = 1 << 20;
+
+    /// So far above the ceiling, there is no time to wait until other event loops have closed their clients.
+    private static final int EMERGENCY_BYTES = 8 << 20;
 
     /// Memory that a replica may use without being counted, in addition to its output, which has its own
     /// limits. Replicas need little else.
@@ -79,11 +90,10 @@ public final class ClientBudget {
     /// Clients whose connections are being closed to make room. Their memory has not been freed yet.
     private final Set<Session> leaving = new HashSet<>();
 
-    /// The sum of all [Session#heldBytes()]. Changed under this object's lock.
-    private volatile long heapBytes;
+    /// Connections, what they hold, and the messages in their mailboxes.
+    private final HeapAccount heap = HeapBudget.CLIENTS.open();
 
-    /// The heap memory of the messages in all mailboxes.
-    private final AtomicLong queuedBytes = new AtomicLong();
+    private final AtomicLong uncheckedBytes = new AtomicLong();
 
     ClientBudget(Limits limits, Sessions sessions) {
         this.limits = limits;
@@ -125,30 +135,35 @@ public final class ClientBudget {
     synchronized long hold(Session session, long bytes) {
         if (bytes > 0) {
             long max = limits.clientHeapMax();
-            boolean isFull = heapBytes + bytes > 2 * max; // clients that are being closed still hold their memory
-            if (isFull || !makeRoom(session, bytes, heapBytes + bytes - max, Session::heldBytes)) {
+            long excess = heap.usedBytes() + bytes - max;
+            if (!makeRoom(session, bytes, excess, ClientBudget::inHeap) || heap.usedBytes() + bytes > max + max / 4) {
                 throw CommandException.CLIENT_HOLDS_TOO_MUCH;
             }
         }
-        heapBytes = heapBytes + bytes;
+        heap.charge(bytes);
         return session.heldBytes() + bytes;
     }
 
-    /// Counts the heap memory of messages that were added to a [Mailbox]. Above the limit, the clients that hold most
-    /// are closed, and lose their messages.
+    private static long inHeap(Session session) {
+        return session.heldBytes() + session.queuedBytes();
+    }
+
+    /// Counts heap memory that cannot be refused: a connection, or messages in a [Mailbox]. Above the limit, the
+    /// clients that hold most are closed, and lose their messages.
     ///
-    /// @param bytes negative for messages that were taken
-    void queued(long bytes) {
-        if (queuedBytes.addAndGet(bytes) + heapBytes > limits.clientHeapMax() && bytes > 0) {
-            makeRoomForMessages();
+    /// @param bytes negative for freed memory
+    public void charge(long bytes) {
+        heap.charge(bytes);
+        if (bytes > 0 && heap.usedBytes() > limits.clientHeapMax()) {
+            makeRoomInHeap();
         }
     }
 
-    private synchronized void makeRoomForMessages() {
-        while (queuedBytes.get() + heapBytes
+    private synchronized void makeRoomInHeap() {
+        while (heap.usedBytes()
                 > limits.clientHeapMax()
                         + leaving.stream().mapToLong(Session::heldBytes).sum()) {
-            var largest = largest(session -> session.heldBytes() + session.queuedBytes());
+            var largest = largest(ClientBudget::inHeap);
             if (largest == null) {
                 return;
             }
@@ -158,7 +173,7 @@ public final class ClientBudget {
 
     /// The client has disconnected.
     synchronized void forget(Session session) {
-        heapBytes = heapBytes - session.heldBytes();
+        heap.release(session.heldBytes());
         leaving.remove(session);
     }
 
@@ -167,16 +182,17 @@ public final class ClientBudget {
     /// @param bytes the new size of the reply
     public boolean takesReply(Session session, long bytes) {
         long buffers = PlatformDependent.usedDirectMemory() + bytes;
-        long buffersMax = limits.clientBuffersMax();
+        
         long configured = session.isNoEvict() ? 0 : limits.clientMemoryMax();
         boolean isConfigured = configured > 0 && buffers > configured;
-        if (buffers <= buffersMax && !isConfigured) {
+        if (hasRoom(bytes) && !isConfigured) {
             return true;
         }
         synchronized (this) {
             // Snapshots and replicas use buffers, too. No client is closed because of that memory.
-            long excess = Math.min(buffers, ofAll() + bytes) - buffersMax;
-            return makeRoom(session, bytes, excess, ClientBudget::counted)
+            long ofClients = Math.min(buffers - bytes, ofAll());
+            return (bytes <= UNCHECKED_BYTES_MAX || MemoryCeiling.PROCESS.hasRoom(bytes - EMERGENCY_BYTES))
+                    && makeRoom(session, bytes, ofClients + bytes - buffersMax(ofClients), ClientBudget::counted)
                     && (!isConfigured
                             || makeRoom(session, bytes, ofAll() + bytes - configured, ClientBudget::evictable));
         }
@@ -184,7 +200,28 @@ public final class ClientBudget {
 
     /// Whether a command may allocate this much off-heap memory, on top of what is in use, within the buffer limit.
     boolean hasRoom(long bytes) {
-        return PlatformDependent.usedDirectMemory() + bytes <= limits.clientBuffersMax();
+        return PlatformDependent.usedDirectMemory() + bytes <= limits.clientBuffersMax()
+                && MemoryCeiling.PROCESS.hasRoom(bytes);
+    }
+
+    /// The limit for the clients' buffers, which is lower if the process is short of memory. Connections that hold
+    /// nothing are not closed for that.
+    private long buffersMax(long usedBytes) {
+        var ceiling = MemoryCeiling.PROCESS;
+        long max = limits.clientBuffersMax();
+        long least = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.count());
+        return Math.clamp(usedBytes + ceiling.roomBytes() - ceiling.bytes() / 16, least, max);
+    }
+
+    /// Notes that a connection keeps more bytes of requests or replies. May close any client, also this one.
+    public void buffersGrew(Session session, long bytes) {
+        if (uncheckedBytes.addAndGet(bytes) > UNCHECKED_BYTES_MAX) {
+            uncheckedBytes.set(0);
+            enforceBufferLimit();
+        }
+        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES) && counted(session) > 8 * SESSION_BYTES) {
+            close(session);
+        }
     }
 
     private long ofAll() {
@@ -230,16 +267,18 @@ public final class ClientBudget {
         return largest;
     }
 
-    /// Closes the clients that hold most, until the total is below the limit. Called periodically, because requests
-    /// take memory before any command can be refused.
+    /// Closes the clients that hold most, until the total is below the limit. Called periodically.
     public void enforce() {
         long configured = limits.clientMemoryMax();
         if (configured > 0) {
             closeLargest(configured, false);
         }
-        long buffers = limits.clientBuffersMax();
-        if (PlatformDependent.usedDirectMemory() > buffers) {
-            closeLargest(buffers, true);
+        enforceBufferLimit();
+    }
+
+    private void enforceBufferLimit() {
+        if (!hasRoom(0) || MemoryCeiling.PROCESS.isNear()) {
+            closeLargest(buffersMax(ofAll()), true);
         }
     }
 

@@ -116,7 +116,7 @@ public final class Mailbox {
                 MESSAGE_HEAP_BYTES + message.ownBytes() + message.shared().retain();
         messages.add(message);
         if (budget != null) {
-            budget.queued(heapBytes);
+            budget.charge(heapBytes);
         }
         if (scheduled.compareAndSet(false, true)) {
             session.connection().execute(this::send);
@@ -178,7 +178,7 @@ public final class Mailbox {
             long heapBytes =
                     MESSAGE_HEAP_BYTES + next.ownBytes() + next.shared().release();
             if (budget != null) {
-                budget.queued(-heapBytes);
+                budget.charge(-heapBytes);
             }
         }
         return next;

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.command.ClientBudget;
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -23,6 +24,11 @@ final class Workers implements AutoCloseable {
 
     /// How many commands run at once; others wait.
     private static final int COUNT = 4;
+
+    /// The limits for queued commands whose clients have left, and which therefore count towards no other limit.
+    private static final int ABANDONED_MAX = 64;
+
+    private static final int ABANDONED_BYTES_MAX = 8 << 20;
 
     private final LongCommands longCommands;
     private final ThreadLocal<OffloadedSession> standIns;
@@ -63,18 +69,35 @@ final class Workers implements AutoCloseable {
         }
     }
 
+    /// Called when a client has left. Its command still runs, unless too many such commands wait.
+    private void limitAbandoned() {
+        int count = 0;
+        long bytes = 0;
+        for (var next : waiting) {
+            if (next instanceof Task task && task.turn.isCancelled) {
+                boolean isTooMuch = ++count > ABANDONED_MAX || bytes > ABANDONED_BYTES_MAX;
+                bytes += task.bytes;
+                if (isTooMuch && waiting.remove(task)) {
+                    task.refuse();
+                }
+            }
+        }
+    }
+
     /// A command that runs or waits for a thread.
     private final class Task implements Runnable {
         private final Command command;
         private final OffloadedSession.Client client;
         private final ByteBuf request;
         private final Turn turn;
+        private final long bytes;
 
         Task(Command command, OffloadedSession.Client client, ByteBuf request, Turn turn) {
             this.command = command;
             this.client = client;
             this.request = request;
             this.turn = turn;
+            this.bytes = ClientBudget.of(turn.session);
         }
 
         @Override
@@ -127,7 +150,7 @@ final class Workers implements AutoCloseable {
     }
 
     /// A session's wait for its command to finish on a worker thread. Used on the session's event loop.
-    private static final class Turn implements Waiting {
+    private final class Turn implements Waiting {
         private final Session session;
         private final int requestBytes;
         private final Runnable atEnd;
@@ -141,7 +164,7 @@ final class Workers implements AutoCloseable {
         /// The error to send if the command produces no reply.
         private CommandException failure = CommandException.INTERNAL;
 
-        private boolean isCancelled;
+        private volatile boolean isCancelled;
 
         /// @param atEnd completes the command before its session continues
         Turn(Session session, int requestBytes, Runnable atEnd) {
@@ -160,6 +183,7 @@ final class Workers implements AutoCloseable {
         @Override
         public void cancel() {
             isCancelled = true;
+            limitAbandoned();
         }
 
         void end(OffloadedSession.@Nullable Reply reply) {

@@ -1,5 +1,6 @@
 package io.redpoll.node.server;
 
+import io.redpoll.node.command.ClientBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -151,7 +152,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     public void channelActive(ChannelHandlerContext context) {
         if (limits.onlyLoopback() && !ClientAddress.isLoopback(channel)) {
             reject(PROTECTED);
-        } else if (sessions.count() < limits.clientsMax()) {
+        } else if (sessions.count() < Math.min(limits.clientsMax(), ClientBudget.CONNECTIONS_MAX)) {
+            sessions.budget().charge(ClientBudget.SESSION_BYTES);
             sessions.add(session);
             counted = true;
         } else {
@@ -256,6 +258,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         runPending();
+        if (pending != null) {
+            sessions.budget().buffersGrew(session, readBytes);
+        }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
         if (isPlain && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
             reads.adapt(readBytes, reader.incompleteArgumentBytes());
@@ -348,6 +353,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 session.hold(bytes - argumentHeapBytes);
                 argumentHeapBytes = bytes;
             } catch (CommandException tooMuch) {
+                reader.forget();
                 session.reply().error(tooMuch.wire());
                 session.closing();
             }
@@ -411,6 +417,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         } else if (!replies.takesMore() && session.reply().size() <= replyBytesMax() && !session.isReplica()) {
             // The client is behind: collect small messages, and send them together once it has read the earlier ones.
             checkOutput();
+            sessions.budget().buffersGrew(session, session.reply().size());
             return;
         }
         if (isGone && successor != null) {
@@ -452,9 +459,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Sends replies, after those that are held.
     private void send(ByteBuf bytes) {
+        int capacity = bytes.capacity();
         countSent(bytes);
         replies.send(bytes, gate.condition(session));
         checkOutput();
+        if (outputBytes() > 0) {
+            sessions.budget().buffersGrew(session, capacity);
+        }
     }
 
     private void sentReplies() {
@@ -472,6 +483,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             leave();
             channel.writeAndFlush(channel.alloc().buffer(0))
                     .addListener(successor == null ? ChannelFutureListener.CLOSE : sent -> execute(this::detach));
+        }
+        if (counted && channel.isActive() && outputBytes() > 0) {
+            sessions.add(session); // until it has read its replies, it counts towards all limits
         }
     }
 
@@ -506,7 +520,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private void release() {
         if (counted) {
+            counted = false;
             sessions.remove(session);
+            sessions.budget().charge(-ClientBudget.SESSION_BYTES);
         }
         var waiting = session.waiting();
         if (waiting != null) {
@@ -518,6 +534,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         isGone = true;
         session.reply().release();
         replies.close();
+        dropRequests();
+    }
+
+    private void dropRequests() {
         var kept = pending;
         pending = null;
         if (kept != null) {
@@ -662,6 +682,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void close() {
         channel.close();
+        if (channel.eventLoop().inEventLoop() && !running) {
+            session.closing();
+            dropRequests(); // at once, because the loop may read thousands of sockets before it runs its tasks
+        }
     }
 
     @Override

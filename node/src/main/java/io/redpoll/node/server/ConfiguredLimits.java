@@ -44,6 +44,16 @@ public final class ConfiguredLimits implements ServerLimits {
                     });
             server = ServerConfig.reduceClients(config, clientsPossible);
         }
+        logHeapLimit(server);
+    }
+
+    private static void logHeapLimit(ServerConfig wanted) {
+        if (wanted.clientsMax() > ClientBudget.CONNECTIONS_MAX) {
+            LOG.log(
+                    Level.INFO,
+                    "The heap has room for {0} clients, fewer than maxclients. For more, raise the memory limit or -Xmx",
+                    Integer.toString(ClientBudget.CONNECTIONS_MAX));
+        }
     }
 
     private static long descriptorsMax() {
@@ -58,6 +68,9 @@ public final class ConfiguredLimits implements ServerLimits {
                     "maxclients",
                     "The operating system is not able to handle the specified number of clients, try with "
                             + clientsPossible);
+        }
+        if (changed.clientsMax() != server.clientsMax()) {
+            logHeapLimit(changed);
         }
         server = changed;
     }

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// Writes replies straight to the socket if nothing waits before them. That avoids the work of Netty's queue of
 /// outgoing buffers, which is used for everything else: TLS, NIO, slow clients and errors. Belongs to the event loop.
 final class SocketWriter {
+    private static final int QUEUED_BUFFERS_MAX = 4;
+
     private final Channel channel;
 
     /// Null if all bytes must go through Netty.
@@ -27,9 +29,21 @@ final class SocketWriter {
     void write(ByteBuf bytes) {
         writeDirectly(bytes);
         if (bytes.isReadable()) {
-            channel.writeAndFlush(bytes, channel.voidPromise());
+            enqueue(bytes);
         } else {
             bytes.release();
+        }
+    }
+
+    /// Netty limits its queue by bytes, but each short reply there keeps a whole buffer. So the channel also stops
+    /// being writable if there are many, and further replies are collected in one buffer.
+    private void enqueue(ByteBuf bytes) {
+        var queued = channel.unsafe().outboundBuffer();
+        if (queued == null || queued.size() < QUEUED_BUFFERS_MAX) {
+            channel.writeAndFlush(bytes, channel.voidPromise());
+        } else {
+            queued.setUserDefinedWritability(1, false);
+            channel.writeAndFlush(bytes).addListener(_ -> queued.setUserDefinedWritability(1, true));
         }
     }
 

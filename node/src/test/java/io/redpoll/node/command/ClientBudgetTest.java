@@ -78,9 +78,11 @@ class ClientBudgetTest {
         greedy.hold(900);
         client("third").hold(50);
         other.hold(100);
-        other.hold(800);
+        other.hold(200);
+
         assertEquals(List.of("greedy"), closed);
         greedy.forget();
+        other.hold(600);
         assertThrows(CommandException.class, () -> other.hold(100));
     }
 
@@ -88,7 +90,7 @@ class ClientBudgetTest {
     void whatIsNotFreeYetCounts() {
         var other = client("other");
         client("first").hold(1000);
-        client("second").hold(900);
+        client("second").hold(150);
         assertEquals(List.of("first"), closed);
         assertThrows(CommandException.class, () -> other.hold(101));
         assertEquals(List.of("first"), closed);

@@ -24,7 +24,7 @@ public final class RespReader {
     private static final int PAYLOAD_BYTES_MAX = 1 << 30;
 
     /// A connection does not keep arrays that have room for more arguments than this.
-    private static final int KEPT_MAX = 1024;
+    private static final int KEPT_MAX = 32;
 
     /// The heap memory for each argument: its offset and length in this class, and later its address and length in
     /// [Requests].
