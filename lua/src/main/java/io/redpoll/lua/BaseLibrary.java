@@ -293,7 +293,7 @@ public final class BaseLibrary {
 
     private static void compile(HostCall call, LuaString source, LuaString name) {
         var run = call.run();
-        run.charge(SOURCE_FACTOR * source.length());
+        run.charge(LuaCode.bytesToCompile(source));
         try {
             call.push(run.load(LuaCode.compile(source, name, run.hostCalls)));
         } catch (LuaSyntaxError error) {
@@ -301,9 +301,6 @@ public final class BaseLibrary {
             call.push(error.text());
         }
     }
-
-    /// An upper bound for the bytes of compiled code per byte of source text.
-    private static final long SOURCE_FACTOR = 8;
 
     /// A variant of `pcall` for Redis's error tables: if an error is a table whose `err` is a string, that string
     /// becomes the error; for any other table, `err` becomes a third result.

@@ -20,13 +20,18 @@ public final class LuaCode {
         return new LuaCode(new Parser(source, name, level).chunk());
     }
 
-    /// The approximate size of the compiled code in bytes, without its strings.
+    /// An upper estimate of the heap that compiling a text takes.
+    public static long bytesToCompile(LuaString source) {
+        return 32L * source.length();
+    }
+
+    /// The approximate size of the compiled code in bytes, without the content of its strings.
     public long bytes() {
         return bytes(main);
     }
 
     private static long bytes(Prototype function) {
-        long bytes = function.bytes();
+        long bytes = function.bytes() + 40L * (function.constants.length + function.locals.length);
         for (var inner : function.functions) {
             bytes += bytes(inner);
         }

@@ -40,6 +40,8 @@ public final class LuaRun {
     /// When `memory` exceeds this threshold, the live memory is counted again.
     private long memoryMark;
 
+    private @Nullable MemoryQuota quota;
+
     public LuaRun(LuaTable globals) {
         this(globals, MEMORY_MAX);
     }
@@ -56,6 +58,14 @@ public final class LuaRun {
     /// A run for building shared tables: without limits and globals.
     public static LuaRun forSetUp() {
         return new LuaRun(new LuaTable(), Long.MAX_VALUE);
+    }
+
+    /// Makes the run ask for its memory, in addition to its own limit.
+    ///
+    /// @param grantedBytes how much it may use before it asks
+    public void limitBy(MemoryQuota shared, long grantedBytes) {
+        quota = shared;
+        memoryMark = Math.min(memoryMark, grantedBytes);
     }
 
     public LuaTable globals() {
@@ -160,7 +170,7 @@ public final class LuaRun {
 
     /// Accounts for memory that is about to be allocated or, if `bytes` is negative, freed.
     ///
-    /// The memory that is really live is measured only when the running total reaches the limit.
+    /// The memory that is really live is measured only when the running total reaches the limit or the quota.
     ///
     /// @throws LuaError "not enough memory"
     public void charge(long bytes) {
@@ -175,13 +185,21 @@ public final class LuaRun {
             memory -= wanted;
             throw LuaError.ofMemory();
         }
+        long doubled = Math.min(memoryMax, 2 * memory);
+        if (quota != null && memory <= memoryMax && quota.isPlentiful(doubled) && quota.tryResize(doubled)) {
+            memoryMark = doubled;
+            return;
+        }
         memory = LiveMemory.of(this) + held + Math.max(wanted, 0);
-        memoryMark = Math.max(memoryMax, memory + memoryMax / 4);
-        if (memory > memoryMax) {
+        long nextMark = quota == null
+                ? Math.max(memoryMax, memory + memoryMax / 4)
+                : memory + Math.max(memory / 4, memoryMax / 32);
+        if (memory > memoryMax || (quota != null && !quota.tryResize(nextMark))) {
             memory -= wanted;
-            memoryMark = memoryMax;
+            memoryMark = Math.min(memoryMark, memoryMax);
             throw LuaError.ofMemory();
         }
+        memoryMark = nextMark;
     }
 
     /// Counts bytes that only Java variables refer to while a host function calls back into the script; negative when

@@ -1,5 +1,7 @@
 package io.redpoll.node.introspection;
 
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
@@ -57,6 +59,10 @@ public final class MemorySection implements InfoSection {
                 .line("allocator_active", now.reserved())
                 .line("allocator_resident", now.reserved())
                 .bytes("total_system_memory", MemoryFacts.systemBytes());
+        to.line("mem_ceiling", MemoryCeiling.PROCESS.bytes());
+        for (var owner : HeapBudget.values()) {
+            to.line("mem_heap_" + owner.name().toLowerCase(Locale.ROOT), owner.usedBytes());
+        }
         writeScripts(to);
         to.bytes("maxmemory", config.maxmemoryBytes())
                 .line(
@@ -78,7 +84,7 @@ public final class MemorySection implements InfoSection {
 
     private void writeScripts(InfoLines to) {
         long ofFunctions =
-                functions.texts().stream().mapToLong(text -> text.length).sum();
+                functions.textBytes();
         to.line("used_memory_lua", 0)
                 .line("used_memory_vm_eval", 0)
                 .line("used_memory_lua_human", "0B")

@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import io.redpoll.proto.process.MemoryCeiling;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.LuaNumbers;
@@ -20,6 +21,9 @@ final class CommandArguments {
         text.checkGrowth(bytes -> {
             if (bytes > Slice.VALUE_BYTES_MAX) {
                 throw CommandException.TEXT_TOO_LONG;
+            }
+            if (!MemoryCeiling.PROCESS.hasRoom(2 * bytes)) {
+                throw CommandException.NEEDS_TOO_MUCH;
             }
         });
         Arrays.setAll(slices, _ -> new Slice());

@@ -278,6 +278,7 @@ public final class FunctionCommands implements Family {
 
     /// Replies with all libraries as bytes.
     void functionDump(Call call) {
+        call.memory().reserveHeap(2 * functions.textBytes());
         call.reply().bulk(serializer.apply(functions.texts()));
     }
 

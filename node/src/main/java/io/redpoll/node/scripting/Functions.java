@@ -1,5 +1,7 @@
 package io.redpoll.node.scripting;
 
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.node.command.CommandException;
 import java.util.Collection;
 import java.util.Comparator;
@@ -16,11 +18,12 @@ public final class Functions {
     private record Loaded(Map<String, FunctionLibrary> libraries, Map<String, FunctionLibrary> byFunction) {}
 
     /// The heap memory that all libraries together may use.
-    static final long HEAP_BYTES_MAX = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 8);
+    static final long HEAP_BYTES_MAX = Math.min(32L << 20, HeapBudget.FUNCTIONS.bytesMax());
 
     private static final int LIBRARY_HEAP_BYTES = 2048;
     private static final int UNCOUNTED_BYTES_MAX = 1 << 20;
 
+    private final HeapAccount heap = HeapBudget.FUNCTIONS.open();
     private volatile Loaded loaded = new Loaded(Map.of(), Map.of());
 
     /// @param replacesAll whether all present libraries will be removed; otherwise only those with the same names
@@ -54,8 +57,8 @@ public final class Functions {
     /// Called when the memory of a library was measured again. If the libraries use too much together, those with more
     /// than an equal share are unloaded, the largest first.
     synchronized void enforceLimit() {
-        long excess = heapBytes(libraries()) - HEAP_BYTES_MAX;
-        while (excess > 0) {
+        updateAccount();
+        while (heap.usedBytes() > HEAP_BYTES_MAX) {
             var largest = libraries().stream()
                     .filter(library -> !library.memory().isEmpty())
                     .max(Comparator.comparingLong(Functions::heapBytes))
@@ -64,8 +67,11 @@ public final class Functions {
                 return;
             }
             change(List.of(largest.get().unloaded()), List.of(), true);
-            excess = heapBytes(libraries()) - HEAP_BYTES_MAX;
-        }
+            }
+    }
+
+    private void updateAccount() {
+        heap.charge(heapBytes(libraries()) - heap.usedBytes());
     }
 
     /// Adds a library.
@@ -113,10 +119,11 @@ public final class Functions {
             }
         }
         loaded = new Loaded(libraries, byFunction);
+        updateAccount();
     }
 
     public synchronized void clear() {
-        loaded = new Loaded(Map.of(), Map.of());
+        replaceAll(List.of());
     }
 
     Collection<FunctionLibrary> libraries() {
@@ -135,6 +142,11 @@ public final class Functions {
 
     public int libraryCount() {
         return loaded.libraries.size();
+    }
+
+    /// The total size of the [#texts()].
+    public long textBytes() {
+        return libraries().stream().mapToLong(library -> library.code().length()).sum();
     }
 
     /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them.

@@ -35,6 +35,7 @@ final class LibraryLoader {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_]+");
     private static final String NAME_RULE =
             " can only contain letters, numbers, or underscores(_) and must be at least one character long";
+    private static final String CHUNK_NAME = "@user_function";
     private static final String REGISTER = "redis.register_function";
 
     private final Map<String, FunctionLibrary.Function> functions = new LinkedHashMap<>();
@@ -43,7 +44,8 @@ final class LibraryLoader {
     /// The heap memory of the registered functions' entries, with their names and descriptions.
     private long entryBytes;
 
-    /// @param timer stops the library's code if loading takes too long; null for no time limit
+    /// @param timer stops the library's code if loading takes too long; null for a library that a master has
+    ///     accepted, which must load however busy the node is
     /// @throws CommandException if the text is not a library
     static FunctionLibrary load(
             LuaString text, ScriptEngine engine, long memoryMax, @Nullable ScheduledExecutorService timer) {
@@ -101,11 +103,14 @@ final class LibraryLoader {
             @Nullable ScheduledExecutorService timer) {
         LuaCode code;
         try {
-            code = LuaCode.compile(body, "@user_function");
+            code = timer == null ? LuaCode.compile(body, CHUNK_NAME) : ScriptQuota.compile(body, CHUNK_NAME);
         } catch (LuaSyntaxError error) {
             throw CommandException.error("Error compiling function: " + error.text());
         }
         var run = engine.loadingRun(memoryMax, new HostFunction(this::register));
+        if (timer != null) {
+            engine.quota.begin(run);
+        }
         var end = timer == null ? null : timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
         try {
             run.call(run.load(code));
@@ -117,6 +122,7 @@ final class LibraryLoader {
             if (end != null) {
                 end.cancel(false);
             }
+            engine.quota.end();
             isOpen = false;
         }
         if (functions.isEmpty()) {

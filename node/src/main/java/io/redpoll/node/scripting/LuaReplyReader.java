@@ -26,16 +26,34 @@ final class LuaReplyReader {
     /// the length of `txt:`
     private static final int FORMAT_BYTES = 4;
 
+    /// The heap memory of a value without its bytes, and the further memory of one that becomes a table.
+    private static final int VALUE_BYTES = 40;
+
+    private static final int TABLE_BYTES = 120;
+
     private long at;
+
+    /// The size of the values so far. The script cannot reach them yet, so the run would not find them.
+    private long heldBytes;
 
     @Nullable
     Object read(LuaRun run, RespWriter reply) {
         at = reply.address();
-        return value(run);
+        try {
+            return value(run);
+        } finally {
+            hold(run, -heldBytes);
+        }
+    }
+
+    private void hold(LuaRun run, long bytes) {
+        heldBytes += bytes;
+        run.hold(bytes);
     }
 
     private @Nullable Object value(LuaRun run) {
         byte kind = Memory.getByte(at++);
+        hold(run, VALUE_BYTES + (kind == '$' || kind == ':' ? 0 : TABLE_BYTES));
         return switch (kind) {
             case '+' -> single(run, OK, line(run));
             case '-' -> error(run, line(run));
@@ -84,11 +102,12 @@ final class LuaReplyReader {
         return string(run, from, length);
     }
 
-    private static LuaString string(LuaRun run, long from, int length) {
-        run.charge(length);
+    private LuaString string(LuaRun run, long from, int length) {
+        run.charge(VALUE_BYTES + (long) length);
+        hold(run, length);
         var bytes = new byte[length];
         Memory.copy(from, bytes, 0, length);
-        return run.string(bytes);
+        return LuaString.wrap(bytes);
     }
 
     private double real() {

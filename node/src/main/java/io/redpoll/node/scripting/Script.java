@@ -6,6 +6,8 @@ import io.redpoll.node.command.ScriptFlags;
 
 /// A compiled script, shared by all threads.
 final class Script {
+    private static final int OBJECT_BYTES = 400;
+
     final Sha1 sha1;
     /// The SHA1 in lower-case hexadecimal digits.
     final String sha;
@@ -26,7 +28,7 @@ final class Script {
         this.source = source;
         this.code = code;
         this.flags = flags;
-        this.bytes = source.length() + code.bytes();
+        this.bytes = OBJECT_BYTES + 2L * source.length() + code.bytes();
     }
 
     /// Marks the script as used. Called before it runs.

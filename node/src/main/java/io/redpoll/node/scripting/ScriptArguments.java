@@ -39,11 +39,7 @@ final class ScriptArguments {
 
     /// The heap memory that the arguments need as Lua values.
     static long bytes(Call call) {
-        long bytes = 0;
-        for (int i = FIRST_KEY; i < call.count(); i++) {
-            bytes += STRING_BYTES + call.at(i).length();
-        }
-        return bytes;
+        return (long) STRING_BYTES * (call.count() - FIRST_KEY) + call.bytesFrom(FIRST_KEY);
     }
 
     /// Converts arguments to Lua values.

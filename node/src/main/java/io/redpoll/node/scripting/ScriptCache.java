@@ -1,5 +1,7 @@
 package io.redpoll.node.scripting;
 
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.HeapAccount;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.lua.LuaCode;
 import io.redpoll.lua.LuaString;
@@ -32,8 +34,7 @@ public final class ScriptCache {
     private static final int FLAGS_BYTES_MAX = 1024;
 
     /// The limit for all scripts together: texts and compiled code.
-    private static final long ALL_BYTES_MAX =
-            Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 8);
+    private static final long ALL_BYTES_MAX = 32L << 20;
 
     /// Written under this object's monitor.
     private final ConcurrentHashMap<Sha1, Script> scripts = new ConcurrentHashMap<>();
@@ -42,7 +43,7 @@ public final class ScriptCache {
     @GuardedBy("this")
     private final Queue<Script> evaluated = new ArrayDeque<>();
 
-    private final LongAdder bytes = new LongAdder();
+    private final HeapAccount heap = HeapBudget.SCRIPTS.open(ALL_BYTES_MAX);
     private final LongAdder evicted;
 
     /// @param evicted counts the scripts that were removed for newer ones
@@ -93,7 +94,7 @@ public final class ScriptCache {
     private synchronized Script keep(Script script, boolean forGood) {
         var before = scripts.putIfAbsent(script.sha1, script);
         if (before == null) {
-            bytes.add(script.bytes);
+            heap.charge(script.bytes);
         }
         var kept = before == null ? script : before;
         if (forGood) {
@@ -101,11 +102,11 @@ public final class ScriptCache {
         } else if (before == null) {
             evaluated.add(kept);
         }
-        while (evaluated.size() > EVALUATED_MAX || (bytes.sum() > ALL_BYTES_MAX && !evaluated.isEmpty())) {
+        while (evaluated.size() > EVALUATED_MAX || (heap.usedBytes() > heap.bytesMax() && !evaluated.isEmpty())) {
             dropOne();
         }
-        if (bytes.sum() > ALL_BYTES_MAX && scripts.remove(kept.sha1) != null) {
-            bytes.add(-kept.bytes);
+        if (heap.usedBytes() > heap.bytesMax() && scripts.remove(kept.sha1) != null) {
+            heap.release(kept.bytes);
             throw CommandException.error("the scripts that were loaded take too much memory: use SCRIPT FLUSH");
         }
         return kept;
@@ -119,7 +120,7 @@ public final class ScriptCache {
             return;
         }
         scripts.remove(oldest.sha1);
-        bytes.add(-oldest.bytes);
+        heap.release(oldest.bytes);
         evicted.increment();
     }
 
@@ -129,7 +130,7 @@ public final class ScriptCache {
         // The line break stays, so that line numbers do not change.
         var body = source.substring(end, source.length());
         try {
-            return new Script(sha, source, LuaCode.compile(body, "@user_script"), flags);
+            return new Script(sha, source, ScriptQuota.compile(body, "@user_script"), flags);
         } catch (LuaSyntaxError error) {
             throw CommandException.error(
                     "Error compiling script (new function): " + error.text().toString());
@@ -160,15 +161,15 @@ public final class ScriptCache {
     synchronized void flush() {
         scripts.clear();
         evaluated.clear();
-        bytes.reset();
+        heap.release(heap.usedBytes());
     }
 
     public int count() {
         return scripts.size();
     }
 
-    /// Total size of their source texts in bytes.
+    /// The heap memory of their texts and their code.
     public long bytes() {
-        return bytes.sum();
+        return heap.usedBytes();
     }
 }

@@ -28,6 +28,7 @@ final class ScriptEngine {
 
     final CommandArguments arguments = new CommandArguments();
     final LuaReplyReader replies = new LuaReplyReader();
+    final ScriptQuota quota = new ScriptQuota();
 
     /// The slot through which other threads can see the script that this thread runs.
     final RunningScripts.Slot running;
@@ -61,6 +62,7 @@ final class ScriptEngine {
 
     /// Drops the arguments of a script that has ended, so that they can be garbage-collected.
     void end() {
+        quota.end();
         globalsOfScripts.replace(KEYS, NONE);
         globalsOfScripts.replace(ARGV, NONE);
     }

@@ -81,6 +81,7 @@ public final class Scripts implements AutoCloseable {
         if (!history.isQuick() && call.mayMove()) {
             throw OffloadException.INSTANCE;
         }
+        call.memory().reserveHeap(ScriptArguments.bytes(call));
         boolean everywhere = history.needsEverything();
         while (true) {
             var bounds = new ScriptCalls.Bounds(flags, mustRead, everywhere, body);
@@ -104,6 +105,7 @@ public final class Scripts implements AutoCloseable {
         boolean holdsEverything = bounds.everywhere() || call.session().isQueueing(); // as a transaction with a script
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsEverything);
         run.attach(script);
+        engine.quota.begin(run);
         engine.running.begin(script);
         if (call.session().isOffloaded()) {
             script.register(this::register);

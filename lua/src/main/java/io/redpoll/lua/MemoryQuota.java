@@ -1,0 +1,12 @@
+package io.redpoll.lua;
+
+/// A run's part of the memory that it shares with other runs. Used by the run's thread.
+public interface MemoryQuota {
+    /// Asks that the run may use this many bytes in all. The number may be lower than before.
+    ///
+    /// @return false if they are not free; the quota stays as it was
+    boolean tryResize(long bytes);
+
+    /// Whether so much is free that a run may have this many bytes without counting how many of them are garbage.
+    boolean isPlentiful(long bytes);
+}

@@ -1,0 +1,53 @@
+package io.redpoll.node.scripting;
+
+import io.redpoll.lua.LuaCode;
+import io.redpoll.lua.LuaRun;
+import io.redpoll.lua.LuaString;
+import io.redpoll.lua.LuaSyntaxError;
+import io.redpoll.lua.MemoryQuota;
+import io.redpoll.node.command.CommandException;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+
+/// The heap that one thread's script uses while it is compiled or runs. A small script is not charged.
+final class ScriptQuota implements MemoryQuota {
+    private static final int FREE_BYTES = 256 << 10;
+
+    private final HeapAccount account = HeapBudget.COMMANDS.open();
+
+    /// Compiles a client's text.
+    ///
+    /// @throws CommandException if the heap has no room for that
+    static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {
+        var quota = new ScriptQuota();
+        if (!quota.tryResize(LuaCode.bytesToCompile(source))) {
+            throw CommandException.NEEDS_TOO_MUCH;
+        }
+        try {
+            return LuaCode.compile(source, name);
+        } finally {
+            quota.end();
+        }
+    }
+
+    /// Limits a run until [#end()].
+    void begin(LuaRun run) {
+        run.limitBy(this, FREE_BYTES);
+    }
+
+    void end() {
+        if (account.usedBytes() > 0) {
+            account.release(account.usedBytes());
+        }
+    }
+
+    @Override
+    public boolean tryResize(long bytes) {
+        return account.tryCharge(Math.max(0, bytes - FREE_BYTES) - account.usedBytes());
+    }
+
+    @Override
+    public boolean isPlentiful(long bytes) {
+        return HeapBudget.COMMANDS.usedBytes() - account.usedBytes() + bytes < account.bytesMax() / 2;
+    }
+}
