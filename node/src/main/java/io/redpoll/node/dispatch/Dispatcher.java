@@ -120,7 +120,7 @@ public final class Dispatcher implements Runner {
         var recorder = new CommandJournaller(shared.journal());
         this.held = new HeldSlots(keyspace.locks(), shared.longCommands());
         this.moving = new MovingKeys(access, shared.keysInTransit());
-        this.memory = new MemoryBackPressure(keyspace);
+        this.memory = new MemoryBackPressure(keyspace.evictionLimit());
         this.slots = state.slots();
         this.ready = new ReadyKeys(shared.keyWaits());
         this.execution = new Execution(shared, access, recorder, notifier, ready, counters);

@@ -1,6 +1,6 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.EvictionLimit;
 import io.redpoll.proto.process.MemoryCeiling;
 
 /// Makes writes wait while the process is near its [MemoryCeiling]. That is usually over soon, when memory has been
@@ -11,19 +11,19 @@ final class MemoryBackPressure {
     /// After this time without a command, an earlier shortage says nothing about the present one.
     private static final long GAP_MS_MAX = 1_000;
 
-    private final Keyspace keyspace;
+    private final EvictionLimit evictionLimit;
     private boolean isShort;
     private long shortSinceMs;
     private long lastMs;
 
-    MemoryBackPressure(Keyspace keyspace) {
-        this.keyspace = keyspace;
+    MemoryBackPressure(EvictionLimit evictionLimit) {
+        this.evictionLimit = evictionLimit;
     }
 
     /// Called before each batch of commands.
     void update(long nowMs) {
         if (MemoryCeiling.LIMIT_BYTES > 0) {
-            keyspace.followCeiling();
+            evictionLimit.followCeiling();
             shortSinceMs = isShort && Math.abs(nowMs - lastMs) < GAP_MS_MAX ? shortSinceMs : nowMs;
             lastMs = nowMs;
             isShort = MemoryCeiling.PROCESS.isNear();

@@ -36,10 +36,7 @@ public final class Keyspace {
     private final Slab slab;
     private final Clock clock;
     private final SlotLocks locks = new SlotLocks();
-    /// The most data that fits below the [MemoryCeiling], and the room from which that was computed.
-    private volatile long fittingBytes = PROCESS_LIMIT.dataBytesMax();
-
-    private volatile long seenRoomBytes;
+    private final EvictionLimit evictionLimit;
 
     private volatile IntPredicate retained = slot -> false;
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
@@ -60,6 +57,7 @@ public final class Keyspace {
         this.config = config;
         this.slab = slab;
         this.clock = clock;
+        this.evictionLimit = new EvictionLimit(config, slab);
         this.databases = new AtomicReferenceArray<>(config.databases());
         this.reclaimer = new Reclaimer(slab);
     }
@@ -177,25 +175,12 @@ public final class Keyspace {
 
     /// Whether a write that needs memory must first call [#evict(Access)]. Fast; needs no lock.
     public boolean isOverLimit() {
-        long limit = limitBytes();
-        return limit != Long.MAX_VALUE && isAbove(limit, slab.used());
+        long limit = evictionLimit.bytes();
+        return limit != EvictionLimit.NONE && isAbove(limit, slab.used());
     }
 
-    /// `maxmemory`, or less if the process has no room for it; `Long.MAX_VALUE` for no limit.
-    private long limitBytes() {
-        long configured = config.maxmemoryBytes();
-        return configured == 0 ? fittingBytes : Math.min(configured, fittingBytes);
-    }
-
-    /// Adapts the limit for eviction to the memory that everything else leaves to the allocator. A tenth of that counts
-    /// as free space in spans, which defragmentation does not remove. Fast; from any thread.
-    public void followCeiling() {
-        long room = MemoryCeiling.PROCESS.roomBytes();
-        if (room != seenRoomBytes && PROCESS_LIMIT.bytes() > 0) {
-            seenRoomBytes = room;
-            long max = PROCESS_LIMIT.dataBytesMax();
-            fittingBytes = Math.clamp((slab.reserved() + room) / 10 * 9, max / 2, max);
-        }
+    public EvictionLimit evictionLimit() {
+        return evictionLimit;
     }
 
     /// The memory use that a command, transaction or script must not exceed if it begins now. Keys are evicted only
@@ -469,8 +454,8 @@ public final class Keyspace {
     }
 
     boolean isOverLimitExactly() {
-        long limit = limitBytes();
-        return limit != Long.MAX_VALUE && isAbove(limit, slab.usedExactly());
+        long limit = evictionLimit.bytes();
+        return limit != EvictionLimit.NONE && isAbove(limit, slab.usedExactly());
     }
 
     void forget(Access access) {

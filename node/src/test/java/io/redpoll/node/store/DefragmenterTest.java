@@ -1,5 +1,7 @@
 package io.redpoll.node.store;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import io.redpoll.node.config.EvictionPolicy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -45,6 +47,32 @@ class DefragmenterTest {
 
     private static String longValue(int number) {
         return value(number) + "x".repeat(90);
+    }
+
+    @Test
+    void cacheEvictsForFreeSpaceUntilItIsReturned() {
+        try (var store = new TestStore(slab)) {
+            var value = "v".repeat(20_000);
+            for (int i = 0; i < 10_000; i++) {
+                store.set(key(i), value, Strings.NO_EXPIRY);
+            }
+            for (int i = 0; i < 10_000; i += 3) {
+                store.delete(key(i));
+            }
+            store.access.releaseCachedBlocks();
+            store.config.maxmemoryBytes(slab.usedExactly() + (4 << 20));
+            var defragmenter = defragmenter(store);
+            defragmenter.wakeIfDue();
+            assertFalse(store.keyspace.isOverLimit(), "without eviction, writes would fail");
+
+            store.config.policy(EvictionPolicy.ALLKEYS_LRU);
+            defragmenter.wakeIfDue();
+            assertTrue(store.keyspace.isOverLimit());
+
+            run(defragmenter);
+            defragmenter.wakeIfDue();
+            assertFalse(store.keyspace.isOverLimit());
+        }
     }
 
     @Test
