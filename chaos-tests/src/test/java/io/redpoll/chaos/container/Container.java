@@ -1,5 +1,6 @@
 package io.redpoll.chaos.container;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
@@ -64,6 +65,15 @@ record Container(String id, int port) implements AutoCloseable {
         var user = inspect(".Config.User");
         return Docker.output("exec", "--user", user.isEmpty() ? "999:999" : user, id, "cat", "/proc/1/maps")
                 .contains(file);
+    }
+
+    /// Its address in Docker's network.
+    String host() {
+        return inspect(".NetworkSettings.IPAddress");
+    }
+
+    void assertRuns() {
+        assertEquals("true", inspect(".State.Running"), () -> inspect(".State") + log());
     }
 
     String log() {

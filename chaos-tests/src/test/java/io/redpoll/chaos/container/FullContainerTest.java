@@ -43,7 +43,7 @@ class FullContainerTest {
             try (var client = master.client("secret")) {
                 assertEquals("+OK", client.ask("CONFIG SET maxmemory-policy allkeys-random"));
             }
-            var address = master.inspect(".NetworkSettings.IPAddress");
+            var address = master.host();
             try (var replica = start(limitMib, "--replicaof", address, "6379", "--masterauth", "secret")) {
                 overwrite(master, keys);
                 Await.met(Duration.ofMinutes(2), () -> {
@@ -54,9 +54,9 @@ class FullContainerTest {
                         return failed + ", " + replica.inspect(".State") + replica.log();
                     }
                 });
-                assertRuns(replica);
+                replica.assertRuns();
             }
-            assertRuns(master);
+            master.assertRuns();
         }
     }
 
@@ -119,11 +119,5 @@ class FullContainerTest {
             out.writeBytes("\r\n".getBytes(StandardCharsets.US_ASCII));
         }
         return out.toByteArray();
-    }
-
-    private static void assertRuns(Container container) {
-        assertTrue(
-                container.inspect(".State.Running").equals("true"),
-                () -> container.inspect(".State") + container.log());
     }
 }

@@ -194,7 +194,7 @@ class HostileClientsTest {
         assertEquals("", faults(replica));
         try (var peer = new RespClient(master.port);
                 var other = new RespClient(replica.port)) {
-            long peakMb = peakMb(master);
+            long peakMb = master.statusMib("VmHWM");
             System.out.println("most memory: " + peakMb + " MB");
             assertTrue(
                     peakMb < MAXMEMORY_MB + MAXMEMORY_CLIENTS_MB + OVERHEAD_MB,
@@ -237,12 +237,6 @@ class HostileClientsTest {
         var digest = peer.ask("DEBUG DIGEST");
         assertTrue(digest.matches("\\+[0-9a-f]{40}"), digest);
         return digest;
-    }
-
-    private static long peakMb(NodeProcess node) throws IOException {
-        var line = Pattern.compile("VmHWM:\\s*(\\d+) kB")
-                .matcher(Files.readString(Path.of("/proc/" + node.pid() + "/status")));
-        return line.find() ? Long.parseLong(line.group(1)) / 1024 : 0;
     }
 
     private static String faults(NodeProcess node) {

@@ -191,9 +191,7 @@ class MemoryAttacksTest {
     }
 
     private long usedMemory() throws IOException {
-        var field = Pattern.compile("used_memory:(\\d+)").matcher(connect().ask("INFO memory"));
-        assertTrue(field.find());
-        return Long.parseLong(field.group(1));
+        return connect().info("used_memory");
     }
 
     private static String repeat(int count, IntFunction<String> text) {
