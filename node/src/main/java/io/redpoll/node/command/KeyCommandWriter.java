@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 /// `PEXPIREAT`. Used by snapshots in text form and by the journal.
 public final class KeyCommandWriter implements SnapshotSink {
     private static final byte[] SET = word("SET");
+    private static final byte[] SETRANGE = word("SETRANGE");
     private static final byte[] PXAT = word("PXAT");
     private static final byte[] PEXPIREAT = word("PEXPIREAT");
 
@@ -43,6 +44,21 @@ public final class KeyCommandWriter implements SnapshotSink {
             text.bulk(PXAT);
             text.bulk(Math.max(1, expiresAtMs)); // SET refuses 0, but a file of another server may contain it
         }
+    }
+
+    /// Writes a string as SETRANGE commands, for a key that does not exist. The last part comes first, so that the
+    /// value is allocated only once.
+    public void stringInParts(Slice key, Slice value, long expiresAtMs, int partBytes) {
+        for (int end = value.length(); end > 0; end -= partBytes) {
+            int start = Math.max(0, end - partBytes);
+            between.run();
+            text.array(4);
+            text.bulk(SETRANGE);
+            text.bulk(key);
+            text.bulk(start);
+            text.bulk(value.address() + start, end - start);
+        }
+        expiry(key, expiresAtMs, text);
     }
 
     @Override

@@ -11,14 +11,14 @@ import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.Queue;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Writes values in the format of RDB files and DUMP payloads into one growable buffer outside the heap, or into
-/// several buffers after [#splitsAt(int)].
+/// several buffers after [#splitsAt(int, long, Consumer)].
 ///
 /// Used by one thread at a time. The caller closes it.
 public final class RdbWriter implements AutoCloseable {
@@ -54,13 +54,9 @@ public final class RdbWriter implements AutoCloseable {
         /// The strings that may be compressed, as pairs: the offset in [#bytes], then the string's length.
         public final int[] strings;
 
-        /// Whether this piece ends in the middle of a value, so that the next piece must follow it directly.
-        public final boolean isContinued;
-
-        private Piece(ByteBuf bytes, int[] strings, boolean isContinued) {
+        public Piece(ByteBuf bytes, int[] strings) {
             this.bytes = bytes;
             this.strings = strings;
-            this.isContinued = isContinued;
         }
     }
 
@@ -71,8 +67,9 @@ public final class RdbWriter implements AutoCloseable {
     private int[] marks = new int[0];
     private int marked;
     private boolean marking;
-    private final Queue<Piece> full = new ArrayDeque<>();
-    private long bytesInFull;
+    private Consumer<Piece> onSplit = piece -> {};
+    private LongConsumer growthCheck = bytes -> {};
+    private long stringBytesMax = Long.MAX_VALUE;
     private int splitBytes = Integer.MAX_VALUE;
     private int initialBytes = INITIAL_BYTES;
     private @Nullable ByteBuf buffer;
@@ -119,33 +116,29 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     /// Makes the writer start a new buffer when a buffer of at least `bytes` bytes is full, even in the middle of a
-    /// value. Use [#takePiece()] to get the output.
-    public RdbWriter splitsAt(int bytes) {
+    /// value. Use [#takePiece()] to get the last buffer.
+    ///
+    /// @param stringBytesMax a longer string is spread over several buffers, and is not marked for compression
+    /// @param onSplit receives each full buffer
+    public RdbWriter splitsAt(int bytes, long stringBytesMax, Consumer<Piece> onSplit) {
         splitBytes = bytes;
+        this.stringBytesMax = stringBytesMax;
+        this.onSplit = onSplit;
         return this;
     }
 
-    /// Removes and returns the next piece of the output; null if there is none.
-    @Nullable
-    public Piece takePiece() {
-        var piece = full.poll();
-        if (piece != null) {
-            bytesInFull -= piece.bytes.readableBytes();
-            return piece;
-        }
-        return piece(false);
+    /// Sets a check that gets the number of bytes by which the buffer is about to grow. It may throw an exception.
+    public void checkGrowth(LongConsumer check) {
+        growthCheck = check;
     }
 
-    private @Nullable Piece piece(boolean isContinued) {
+    /// Like [#take()], with the positions of the marked strings.
+    @Nullable
+    public Piece takePiece() {
         var bytes = take();
         var strings = Arrays.copyOf(marks, marked);
         marked = 0;
-        return bytes == null ? null : new Piece(bytes, strings, isContinued);
-    }
-
-    /// The number of bytes in all buffers that have not been taken yet.
-    public long sizeInAll() {
-        return bytesInFull + size();
+        return bytes == null ? null : new Piece(bytes, strings);
     }
 
     private void mark(int length) {
@@ -281,6 +274,13 @@ public final class RdbWriter implements AutoCloseable {
 
     /// Writes a string, but never in the short form for numbers.
     void blob(Slice value) {
+        if (value.length() > stringBytesMax) {
+            length(value.length());
+            for (long done = 0; done < value.length(); done += splitBytes) {
+                raw(value.address() + done, (int) Math.min(splitBytes, value.length() - done));
+            }
+            return;
+        }
         if (compression != null && value.length() >= COMPRESS_BYTES_MIN && compressed(compression, value)) {
             return;
         }
@@ -470,15 +470,15 @@ public final class RdbWriter implements AutoCloseable {
 
     private void grow(long more) {
         if (size() >= splitBytes) {
-            var piece = piece(true);
+            var piece = takePiece();
             if (piece != null) {
-                full.add(piece);
-                bytesInFull += piece.bytes.readableBytes();
+                onSplit.accept(piece);
             }
         }
         int size = size();
         long wanted = size + more;
         BufferTooLongException.check(wanted);
+        growthCheck.accept(Math.max(more, size));
         var held = buffer;
         if (held == null) {
             held = UnpooledByteBufAllocator.DEFAULT.directBuffer((int) Math.max(initialBytes, wanted));
@@ -494,10 +494,6 @@ public final class RdbWriter implements AutoCloseable {
 
     @Override
     public void close() {
-        for (var piece = full.poll(); piece != null; piece = full.poll()) {
-            piece.bytes.release();
-        }
-        bytesInFull = 0;
         if (buffer != null) {
             buffer.release();
             buffer = null;

@@ -3,11 +3,12 @@ package io.redpoll.node.recovery;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
+import java.io.UncheckedIOException;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /// Receives the old state of records that other threads are about to change while a snapshot runs, and adds it to the
-/// bytes of the snapshot. Drops all further records if there are too many bytes or too little memory: the snapshot is
+/// bytes of the snapshot. Drops all further records if there are too many bytes or no room for them: the snapshot is
 /// [overrun][#isOverrun()] then, and the commands that change the records are not affected.
 ///
 /// Safe for any thread. The target is used, and must be used by others, under its own lock.
@@ -37,7 +38,7 @@ final class OverwrittenRecords implements SnapshotSink {
                 try {
                     target.string(database, key, value, expiresAtMs, mark);
                     measure();
-                } catch (OutOfMemoryError e) { // outside the heap: the snapshot fails, the command does not
+                } catch (OutOfMemoryError | UncheckedIOException e) { // the snapshot fails, the command does not
                     overrun = true;
                 }
             }
@@ -51,7 +52,7 @@ final class OverwrittenRecords implements SnapshotSink {
                 try {
                     target.elements(database, key, value, expiresAtMs, mark);
                     measure();
-                } catch (OutOfMemoryError e) {
+                } catch (OutOfMemoryError | UncheckedIOException e) {
                     overrun = true;
                 }
             }

@@ -13,7 +13,9 @@ import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -35,6 +37,9 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     /// single one.
     private static final int SPLIT_BYTES = 16 << 20;
 
+    /// Replaces [#SPLIT_BYTES] if the process has a memory limit.
+    private static final int LIMITED_SPLIT_BYTES = 1 << 20;
+
     private final Keyspace keyspace;
     private final RdbVersion version;
     private final boolean tellsIdleTime;
@@ -46,12 +51,12 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     private final NativeBytes textBytes = new NativeBytes();
 
     /// Used by the thread that runs the snapshot.
-    private final Part walked = new Part();
+    private final Part walked;
 
     /// Used by all other threads, which synchronize on this object.
-    private final Part handedOver = new Part();
+    private final Part handedOver;
 
-    private final OverwrittenRecords overwritten = new OverwrittenRecords(handedOver, handedOver.writer::sizeInAll);
+    private final OverwrittenRecords overwritten;
 
     /// Null if nothing is compressed. Used by the thread that takes pieces.
     private final @Nullable RdbWriter compressing;
@@ -61,7 +66,18 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     /// @param policy determines whether the file contains when or how often keys were used
     /// @param version the version of the RDB format
-    RdbSnapshotEncoder(Keyspace keyspace, EvictionPolicy policy, boolean compresses, RdbVersion version) {
+    /// @param directory for pieces that do not fit under the ceiling
+    RdbSnapshotEncoder(
+            Keyspace keyspace,
+            EvictionPolicy policy,
+            boolean compresses,
+            RdbVersion version,
+            Path directory,
+            MemoryCeiling ceiling) {
+        int splitBytes = ceiling.bytes() == 0 ? SPLIT_BYTES : LIMITED_SPLIT_BYTES;
+        this.walked = new Part(new PieceQueue(directory, "values-", ceiling), splitBytes);
+        this.handedOver = new Part(new PieceQueue(directory, "old-values-", ceiling), splitBytes);
+        this.overwritten = new OverwrittenRecords(handedOver, handedOver::size);
         this.version = version;
         this.keyspace = keyspace;
         this.tellsFrequency = policy.countsUses();
@@ -76,12 +92,40 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     /// Bytes that are being collected.
     private final class Part implements SnapshotSink {
-        final RdbWriter writer = new RdbWriter().beginsWith(BUFFER_BYTES).splitsAt(SPLIT_BYTES);
+        final RdbWriter writer = new RdbWriter().beginsWith(BUFFER_BYTES);
+        private final PieceQueue full;
         private int database = NO_DATABASE;
+
+        Part(PieceQueue full, int splitBytes) {
+            this.full = full;
+            writer.splitsAt(splitBytes, full.stringBytesMax(), this::enqueue);
+        }
+
+        /// Appends the positions of the strings and their number to the bytes, because they could fill the heap.
+        private void enqueue(RdbWriter.Piece piece) {
+            var bytes = piece.bytes;
+            bytes.capacity(bytes.writerIndex() + (piece.strings.length + 1) * Integer.BYTES);
+            for (int number : piece.strings) {
+                bytes.writeInt(number);
+            }
+            full.add(bytes.writeInt(piece.strings.length));
+        }
+
+        private RdbWriter.Piece dequeue() {
+            var bytes = full.remove();
+            var strings = new int[bytes.getInt(bytes.writerIndex() - Integer.BYTES)];
+            int end = bytes.writerIndex() - (strings.length + 1) * Integer.BYTES;
+            Arrays.setAll(strings, i -> bytes.getInt(end + i * Integer.BYTES));
+            return new RdbWriter.Piece(bytes.writerIndex(end), strings);
+        }
+
+        long size() {
+            return full.size() + writer.size();
+        }
 
         @Override
         public boolean isFull() {
-            return writer.sizeInAll() >= FULL_BYTES;
+            return size() >= FULL_BYTES;
         }
 
         @Override
@@ -128,14 +172,18 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         /// Takes the next piece of the written bytes. The piece after it begins with its database number, unless this
         /// piece ends in the middle of a value.
         RdbWriter.@Nullable Piece take() {
-            var piece = writer.takePiece();
-            if (piece != null && piece.isContinued) {
+            if (!full.isEmpty()) {
                 unfinished = this;
-            } else {
-                unfinished = null;
-                database = NO_DATABASE;
+                return dequeue();
             }
-            return piece;
+            unfinished = null;
+            database = NO_DATABASE;
+            return writer.takePiece();
+        }
+
+        void close() {
+            writer.close();
+            full.close();
         }
     }
 
@@ -207,7 +255,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     @Override
     public long size() {
         synchronized (handedOver) {
-            return walked.writer.sizeInAll() + handedOver.writer.sizeInAll();
+            return walked.size() + handedOver.size();
         }
     }
 
@@ -263,9 +311,9 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     @Override
     public void close() {
         overwritten.close();
-        walked.writer.close();
+        walked.close();
         synchronized (handedOver) {
-            handedOver.writer.close();
+            handedOver.close();
         }
         if (compressing != null) {
             compressing.close();

@@ -22,6 +22,7 @@ import io.redpoll.node.rdb.RdbLoad;
 import io.redpoll.node.rdb.SavedPosition;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Path;
@@ -578,6 +579,10 @@ public final class Recovery implements AutoCloseable {
 
     public Keyspace newKeyspace() {
         return keyspaces.get();
+    }
+
+    public RespSnapshotEncoder newRespEncoder() {
+        return new RespSnapshotEncoder(config.directory(), MemoryCeiling.PROCESS);
     }
 
     /// A temporary file for the commands of a snapshot.

@@ -99,7 +99,7 @@ public final class Reload {
     /// Writes all data as commands. Returns the length of each piece, which has complete commands only.
     private List<Integer> write(Path file) throws IOException {
         var pieces = new ArrayList<Integer>();
-        var text = new RespSnapshotEncoder();
+        var text = recovery.newRespEncoder();
         try (var out = PrivateFiles.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
             dispatch.keyspace().showLocked(text.ofWalk(), () -> {

@@ -6,16 +6,16 @@ import io.redpoll.node.command.KeyCommandWriter;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.Queue;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Converts a snapshot to RESP commands: `SET key value [PXAT ms]`, or the commands that build a collection and
-/// PEXPIREAT, with SELECT if the database changes.
+/// PEXPIREAT, with SELECT if the database changes. Under a memory limit, SETRANGE builds a long string.
 ///
 /// Each piece has complete commands and begins with a SELECT.
 public final class RespSnapshotEncoder implements SnapshotEncoder {
@@ -26,12 +26,19 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
     private static final byte[] LOAD = word("LOAD");
 
     /// Used by the thread that runs the snapshot.
-    private final Part walked = new Part();
+    private final Part walked;
 
     /// Used by all other threads, which synchronize on this object.
-    private final Part handedOver = new Part();
+    private final Part handedOver;
 
-    private final OverwrittenRecords overwritten = new OverwrittenRecords(handedOver, handedOver::size);
+    private final OverwrittenRecords overwritten;
+
+    /// @param directory for pieces that do not fit under the ceiling
+    public RespSnapshotEncoder(Path directory, MemoryCeiling ceiling) {
+        walked = new Part(new PieceQueue(directory, "values-", ceiling));
+        handedOver = new Part(new PieceQueue(directory, "old-values-", ceiling));
+        overwritten = new OverwrittenRecords(handedOver, handedOver::size);
+    }
 
     private static byte[] word(String text) {
         return text.getBytes(StandardCharsets.US_ASCII);
@@ -41,10 +48,14 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
     private static final class Part implements SnapshotSink {
         private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         private final KeyCommandWriter keys = new KeyCommandWriter(text, this::betweenCommands);
-        private final Queue<ByteBuf> pieces = new ArrayDeque<>();
-        private long bytesInPieces;
+        private final PieceQueue pieces;
         private int database = NO_DATABASE;
         private long records;
+
+        Part(PieceQueue pieces) {
+            this.pieces = pieces;
+            text.checkGrowth(bytes -> pieces.requireRoom(bytes - text.size()));
+        }
 
         @Override
         public boolean isFull() {
@@ -54,7 +65,11 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
         @Override
         public void string(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
             select(keysDatabase);
-            keys.string(keysDatabase, key, value, expiresAtMs, mark);
+            if (value.length() > pieces.stringBytesMax()) {
+                keys.stringInParts(key, value, expiresAtMs, PIECE_BYTES);
+            } else {
+                keys.string(keysDatabase, key, value, expiresAtMs, mark);
+            }
             records++;
             endRecord();
         }
@@ -93,13 +108,12 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
             var piece = text.take();
             if (piece != null) {
                 pieces.add(piece);
-                bytesInPieces += piece.readableBytes();
             }
             database = NO_DATABASE;
         }
 
         long size() {
-            return bytesInPieces + text.size();
+            return pieces.size() + text.size();
         }
 
         @Nullable
@@ -107,15 +121,12 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
             if (pieces.isEmpty()) {
                 endPiece();
             }
-            var piece = pieces.poll();
-            bytesInPieces -= piece == null ? 0 : piece.readableBytes();
-            return piece;
+            return pieces.isEmpty() ? null : pieces.remove();
         }
 
         void clear() {
-            for (var piece = take(); piece != null; piece = take()) {
-                piece.release();
-            }
+            text.release();
+            pieces.close();
         }
     }
 

@@ -9,6 +9,7 @@ import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.rdb.RdbFileWriter;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.util.Locale;
@@ -145,7 +146,7 @@ public final class Rewriter implements AutoCloseable {
             var writer = recovery.writerForRewrite();
             var begun = new Rewrite[1];
             boolean asRdb = snapshots.get().beginsAppendOnlyFile();
-            var content = asRdb ? newRdb() : new RespSnapshotEncoder();
+            var content = asRdb ? newRdb() : recovery.newRespEncoder();
             var cut = cuts.cut(content, () -> {
                 begun[0] = writer.begin(asRdb);
                 begin(content, begun[0]);
@@ -159,7 +160,7 @@ public final class Rewriter implements AutoCloseable {
     /// when the rewrite has ended.
     public void completeAfterReplacement(Rewrite begun) {
         begin();
-        var content = begun.isRdb() ? newRdb() : new RespSnapshotEncoder();
+        var content = begun.isRdb() ? newRdb() : recovery.newRespEncoder();
         var cut = cuts.cut(content, () -> begin(content, begun));
         background.execute(() -> complete(() -> finish(begun, content, cut)));
     }
@@ -192,7 +193,9 @@ public final class Rewriter implements AutoCloseable {
     }
 
     private RdbSnapshotEncoder newRdb() {
-        return new RdbSnapshotEncoder(keyspace, policy.get(), snapshots.get().compresses(), RdbVersion.AUTO);
+        var now = snapshots.get();
+        return new RdbSnapshotEncoder(
+                keyspace, policy.get(), now.compresses(), RdbVersion.AUTO, now.directory(), MemoryCeiling.PROCESS);
     }
 
     private void begin(SnapshotEncoder content, Rewrite begun) {

@@ -14,6 +14,7 @@ import io.redpoll.node.store.Snapshot;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.file.PrivateFiles;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -318,7 +319,7 @@ public final class Saver implements AutoCloseable {
         var temporary = TemporaryFile.in(now.directory(), "", "rdb");
         var atCut = new Saved[1];
         var version = now.version();
-        try (var rdb = new RdbSnapshotEncoder(keyspace, policy.get(), now.compresses(), version);
+        try (var rdb = newEncoder(now, version);
                 var file = new RdbFileWriter(disk, temporary, now.path(), now.checksums())) {
             var cut = cuts.cut(rdb, () -> {
                 // A format without the expiry times of fields loses data that replicas have. So the file gets
@@ -346,6 +347,11 @@ public final class Saver implements AutoCloseable {
         return atCut[0];
     }
 
+    private RdbSnapshotEncoder newEncoder(SnapshotConfig settings, RdbVersion version) {
+        return new RdbSnapshotEncoder(
+                keyspace, policy.get(), settings.compresses(), version, settings.directory(), MemoryCeiling.PROCESS);
+    }
+
     /// Saves into a new RDB file in `dir`, which nothing replaces or loads. Waits until no other snapshot is being
     /// made.
     ///
@@ -362,7 +368,7 @@ public final class Saver implements AutoCloseable {
         var path = now.directory()
                 .resolve(prefix + FILE_TIME.format(Instant.ofEpochMilli(clock.nowMs())) + "-"
                         + ProcessHandle.current().pid() + ".rdb");
-        try (var rdb = new RdbSnapshotEncoder(keyspace, policy.get(), now.compresses(), now.version());
+        try (var rdb = newEncoder(now, now.version());
                 var file = new RdbFileWriter(
                         disk, TemporaryFile.in(now.directory(), prefix, "rdb"), path, now.checksums())) {
             var cut = cuts.cut(rdb, () -> rdb.begin(redisVersion, clock.nowMs(), null, "", libraries.get()));
@@ -456,7 +462,7 @@ public final class Saver implements AutoCloseable {
         var path = TemporaryFile.in(now.directory(), "replica-", "rdb");
         var file = FileChannel.open(path, UNNAMED, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER));
         boolean whole = false;
-        try (var rdb = new RdbSnapshotEncoder(keyspace, policy.get(), now.compresses(), contents.version())) {
+        try (var rdb = newEncoder(now, contents.version())) {
             var sum = new RdbFileWriter.Checksum(now.checksums());
             var cut = cuts.cut(contents.keys() ? rdb : NOWHERE, () -> {
                 rdb.begin(redisVersion, clock.nowMs(), null, "", contents.libraries() ? libraries.get() : List.of());

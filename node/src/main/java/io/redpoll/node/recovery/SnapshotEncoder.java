@@ -1,7 +1,6 @@
 package io.redpoll.node.recovery;
 
 import io.netty.buffer.ByteBuf;
-import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.store.SnapshotSink;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// overrun][#isOverrun()]. Safe for any thread.
 sealed interface SnapshotEncoder extends SnapshotSink, AutoCloseable permits RdbSnapshotEncoder, RespSnapshotEncoder {
     /// How many bytes the threads that change records may add before the snapshot's thread takes any. The last record
-    /// may exceed this limit.
-    long OVERRUN_BYTES = ProcessMemoryLimit.ofProcess().bufferBytes(512L << 20, 2);
+    /// may exceed this limit. [PieceQueue] decides how many of them are in memory.
+    long OVERRUN_BYTES = 512L << 20;
 
     /// When this many bytes are buffered, the snapshot releases its slot lock, so that the bytes can be written.
     int FULL_BYTES = 1 << 20;
@@ -33,7 +32,7 @@ sealed interface SnapshotEncoder extends SnapshotSink, AutoCloseable permits Rdb
     /// Whether records are missing, because they were changed faster than bytes were taken.
     boolean isOverrun();
 
-    /// Sets a listener for the number of bytes in memory. It is called after each considerable change, and must not
+    /// Sets a listener for the number of waiting bytes. It is called after each considerable change, and must not
     /// block.
     void onGrowth(LongConsumer listener);
 

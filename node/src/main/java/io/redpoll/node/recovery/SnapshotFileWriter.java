@@ -10,7 +10,7 @@ import java.util.function.LongConsumer;
 
 /// Writes a snapshot to a file, piece by piece. Used by one thread.
 ///
-/// Records that are overwritten meanwhile are kept in memory until they are in the file; if they are too many, the
+/// Records that are overwritten meanwhile are buffered until they are in the file; if they are too many, the
 /// snapshot is cancelled.
 final class SnapshotFileWriter {
     static final int PIECE_BYTES = 256 << 10;
@@ -95,8 +95,12 @@ final class SnapshotFileWriter {
     }
 
     private void passAll() throws IOException {
-        while (content.size() > 0) {
-            pass();
+        try {
+            while (content.size() > 0) {
+                pass();
+            }
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 

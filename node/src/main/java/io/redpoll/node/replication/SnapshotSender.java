@@ -3,6 +3,7 @@ package io.redpoll.node.replication;
 import io.redpoll.node.consensus.Feed;
 import io.redpoll.node.recovery.RespSnapshotEncoder;
 import io.redpoll.node.store.Snapshot;
+import java.io.UncheckedIOException;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -27,9 +28,11 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica) {
                 feed.sendHeartbeatIfDue();
             }
         }
-        try (var text = new RespSnapshotEncoder()) {
+        try (var text = data.recovery().newRespEncoder()) {
             onBegin.run();
             send(text);
+        } catch (UncheckedIOException e) {
+            feed.end("the master has no room for the snapshot");
         } finally {
             data.cuts().endTurn();
         }

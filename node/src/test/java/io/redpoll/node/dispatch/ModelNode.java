@@ -63,6 +63,7 @@ import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -367,7 +368,7 @@ public final class ModelNode implements AutoCloseable {
     }
 
     private void load() {
-        var snapshot = new RespSnapshotEncoder();
+        var snapshot = new RespSnapshotEncoder(NOWHERE, MemoryCeiling.PROCESS);
         var access = keyspace.access();
         keyspace.cut(snapshot, () -> {}).run(access);
         access.close();

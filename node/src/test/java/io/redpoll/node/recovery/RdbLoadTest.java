@@ -21,6 +21,7 @@ import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;
 import java.io.ByteArrayOutputStream;
@@ -259,7 +260,8 @@ class RdbLoadTest {
     private byte[] file() {
         fill(keyspace.access());
         var out = new ByteArrayOutputStream();
-        try (var rdb = new RdbSnapshotEncoder(keyspace, EvictionPolicy.ALLKEYS_LRU, true, RdbVersion.AUTO)) {
+        try (var rdb = new RdbSnapshotEncoder(
+                keyspace, EvictionPolicy.ALLKEYS_LRU, true, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
             var access = keyspace.access();
             var cut = keyspace.cut(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
             assertTrue(cut.run(access));
@@ -340,7 +342,8 @@ class RdbLoadTest {
             access.lists().changed(Event.RPUSH);
         }
         var out = new ByteArrayOutputStream();
-        try (var rdb = new RdbSnapshotEncoder(keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO)) {
+        try (var rdb = new RdbSnapshotEncoder(
+                keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
             var cut = keyspace.cut(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
             access.begin(0, Access.BEFORE_ALL);
             access.keys().delete(Slice.of("changed"));

@@ -11,7 +11,9 @@ import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -45,7 +47,8 @@ class SnapshotFileWriterTest {
     void pendingBytesAreReported() throws IOException {
         writeAll("a");
         var told = new ArrayList<Long>();
-        try (var rdb = new RdbSnapshotEncoder(keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO)) {
+        try (var rdb = new RdbSnapshotEncoder(
+                keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
             var cut = keyspace.cut(rdb, () -> rdb.begin("7.2.4", 1, null, "", List.of()));
             boolean[] overwrites = {true};
             SnapshotFileWriter.Pieces disk = piece -> {
