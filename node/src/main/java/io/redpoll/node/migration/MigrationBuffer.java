@@ -8,21 +8,34 @@ import io.redpoll.node.store.Access;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// Buffers the commands that create and change keys at the target of a migration.
+/// Buffers the commands that create and change keys at the target of a migration. Methods that add commands throw
+/// [UncheckedIOException] if there is no memory for them.
 final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     private static final byte[] UNLINK = "UNLINK".getBytes(StandardCharsets.US_ASCII);
     private static final int PIECE_BYTES = 256 << 10;
 
+    /// This many pieces are always allowed, so that slots can move away from a node that is short of memory.
+    private static final int UNCHECKED_PIECES = 16;
+
     private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
     private final KeyCommandWriter keys = new KeyCommandWriter(text, this::endIfFull);
     private final Queue<ByteBuf> full = new ArrayDeque<>();
+    private final MemoryCeiling ceiling;
     private long addedBytes;
+
+    MigrationBuffer(MemoryCeiling ceiling) {
+        this.ceiling = ceiling;
+        text.checkGrowth(bytes -> requireRoom(bytes - text.size()));
+    }
 
     /// Adds a command in RESP.
     void add(long address, int length) {
@@ -63,7 +76,14 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     private void endIfFull() {
         if (text.size() >= PIECE_BYTES) {
             full.add(text.take());
+            requireRoom(PIECE_BYTES);
             text.reserve(PIECE_BYTES + PIECE_BYTES / 4); // so that it need not grow, unless its last command is large
+        }
+    }
+
+    private void requireRoom(long bytes) {
+        if (full.size() + bytes / PIECE_BYTES > UNCHECKED_PIECES && (ceiling.isNear() || !ceiling.hasRoom(bytes))) {
+            throw new UncheckedIOException(new IOException("not enough memory to copy a large value"));
         }
     }
 

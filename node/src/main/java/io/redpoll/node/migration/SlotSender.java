@@ -13,6 +13,7 @@ import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerErrors;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.SlotData;
 import io.redpoll.proto.rpc.SlotReceiverGrpc;
@@ -43,7 +44,7 @@ final class SlotSender implements AutoCloseable {
     private final BooleanSupplier isCancelled;
     private final Call call = new Call();
     private final StreamObserver<SlotData> up;
-    private final MigrationBuffer pieces = new MigrationBuffer();
+    private final MigrationBuffer pieces = new MigrationBuffer(MemoryCeiling.PROCESS);
     private final SlotChanges changes;
     private final NativeBytes keyBytes = new NativeBytes();
 

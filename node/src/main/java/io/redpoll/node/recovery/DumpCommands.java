@@ -26,6 +26,8 @@ import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import java.util.function.Supplier;
 
 /// DUMP and RESTORE: values in a format that other servers can read, too.
@@ -53,15 +55,23 @@ public final class DumpCommands implements Family {
             .by(this::dump);
 
     /// Replies with the serialized value, or nil if the key does not exist. Replies with an error if the RDB version
-    /// cannot represent the value.
+    /// cannot represent the value, or if there is no memory for it.
     void dump(Call call) {
         var key = call.at(1);
-        try (var writer = new RdbWriter().writes(version.get(), call.clockMs())) {
-            dump(call, key, writer);
+        try (var writer = new RdbWriter().writes(version.get(), call.clockMs());
+                var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            writer.checkGrowth(bytes -> reserve(room, bytes));
+            dump(call, key, writer, room);
         }
     }
 
-    private static void dump(Call call, Slice key, RdbWriter writer) {
+    private static void reserve(MemoryReservation room, long bytes) {
+        if (!room.tryRenew(bytes)) {
+            throw CommandException.NEEDS_TOO_MUCH;
+        }
+    }
+
+    private static void dump(Call call, Slice key, RdbWriter writer, MemoryReservation room) {
         int version = writer.version().number();
         if (call.keys().type(key) == Type.STRING) {
             var value = call.strings().get(key);
@@ -86,6 +96,7 @@ public final class DumpCommands implements Family {
         }
         writer.littleEndian(version, 2);
         writer.littleEndian(writer.checksum(), CHECKSUM_BYTES);
+        reserve(room, writer.size());
         call.reply().bulk(writer.address(), writer.size());
     }
 
