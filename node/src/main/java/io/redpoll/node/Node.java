@@ -306,6 +306,7 @@ public final class Node implements AutoCloseable {
         periodicTasks.add(persistence.rewriter()::requestIfDue);
         periodicTasks.add(persistence.saver()::beginIfDue);
         periodicTasks.add(persistence.space()::measureIfDue);
+        periodicTasks.add(() -> journal.trim(MonotonicClock.SYSTEM.nowNs()));
         periodicTasks.add(stats::sample);
         periodicTasks.add(memory::sample);
         periodicTasks.add(member::tick);

@@ -3,6 +3,7 @@ package io.redpoll.node.journal;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.lang.foreign.Arena;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// reader.
 ///
 /// Chunks are freed when every reader has passed them and the chunks after them have `repl-backlog-size` bytes. The
-/// reader that frees a chunk clears it for reuse.
+/// reader that frees a chunk clears it for reuse. If memory is short, [BacklogLimits] apply as well.
 ///
 /// Thread-safe, unless a method says who may call it.
 public final class Journal implements AutoCloseable {
@@ -58,6 +59,7 @@ public final class Journal implements AutoCloseable {
     }
 
     private final int chunkBytes;
+    private final BacklogLimits limits;
     private final ChunkMemory memory = new ChunkMemory();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition moved = lock.newCondition();
@@ -85,12 +87,20 @@ public final class Journal implements AutoCloseable {
     @GuardedBy("lock")
     private final ArrayDeque<Chunk> spares = new ArrayDeque<>();
 
+    @GuardedBy("lock")
+    private boolean isClosed;
+
     /// An empty journal at position 0, inactive.
     public Journal(JournalConfig config) {
         this(config, CHUNK_BYTES);
     }
 
     Journal(JournalConfig config, int chunkBytes) {
+        this(config, chunkBytes, MemoryCeiling.PROCESS);
+    }
+
+    Journal(JournalConfig config, int chunkBytes, MemoryCeiling ceiling) {
+        this.limits = new BacklogLimits(ceiling);
         this.config = config;
         this.chunkBytes = chunkBytes;
         first = newChunk(chunkBytes);
@@ -185,8 +195,8 @@ public final class Journal implements AutoCloseable {
             current = next;
             moved.signalAll();
             loseLaggards(next.base);
-            if (readers.length == 0) {
-                recycle(dropPassed());
+            if (readers.length == 0 || isShortOfMemory(size)) {
+                recycle(dropPassed(size));
             }
             file.chunkAdded(next.base);
             return next;
@@ -506,7 +516,7 @@ public final class Journal implements AutoCloseable {
             }
             next.pins++;
             reader.standsIn(next);
-            dropped = new ArrayList<>(dropPassed());
+            dropped = new ArrayList<>(dropPassed(0));
             unpin(passed, dropped);
         } finally {
             lock.unlock();
@@ -522,7 +532,7 @@ public final class Journal implements AutoCloseable {
             readers = Arrays.stream(readers).filter(each -> each != reader).toArray(Reader[]::new);
             dropped = new ArrayList<>();
             unpin(standing, dropped);
-            dropped.addAll(dropPassed());
+            dropped.addAll(dropPassed(0));
         } finally {
             lock.unlock();
         }
@@ -536,9 +546,47 @@ public final class Journal implements AutoCloseable {
         }
     }
 
+    /// Frees memory if the process is short of it, even if nothing is appended. Called periodically.
+    public void trim(long nowNs) {
+        lock.lock();
+        try {
+            boolean isGraceOver = limits.isGraceOver(nowNs);
+            if (isClosed || !isShortOfMemory(0)) {
+                return;
+            }
+            sealLargeChunk();
+            loseLaggards(current.base);
+            if (isGraceOver) {
+                for (var reader : readers) {
+                    reader.loseBefore(current.base - limits.lagBytesMax());
+                }
+            }
+            recycle(dropPassed(0));
+        } finally {
+            lock.unlock();
+        }
+        wake(); // so that readers leave the sealed chunk
+    }
+
+    private boolean isShortOfMemory(long neededBytes) {
+        long held = memory.held();
+        return limits.backlogBytesMax(held - neededBytes) < held;
+    }
+
+    /// Adds an empty chunk after a large record, because the last chunk cannot be freed.
+    @GuardedBy("lock")
+    private void sealLargeChunk() {
+        var last = current;
+        // The record fills its chunk, so the first further reservation finds the tail at the capacity.
+        if (last.capacity > chunkBytes && last.reserve(Frame.HEADER_BYTES) == last.capacity) {
+            seal(last, last.capacity, 0);
+        }
+    }
+
     private void loseLaggards(long end) {
-        long lagMax = config.followerLagBytesMax();
-        if (lagMax > 0) {
+        long configured = config.followerLagBytesMax();
+        long lagMax = Math.min(configured > 0 ? configured : Long.MAX_VALUE, limits.lagBytesMax());
+        if (lagMax < Long.MAX_VALUE) {
             for (var reader : readers) {
                 reader.loseBeyond(lagMax, end);
             }
@@ -546,13 +594,18 @@ public final class Journal implements AutoCloseable {
     }
 
     /// Removes the oldest chunks that no reader needs from the list, and returns those that can be reused.
+    ///
+    /// @param neededBytes memory that is about to be filled
     @GuardedBy("lock")
-    private List<Chunk> dropPassed() {
+    private List<Chunk> dropPassed(long neededBytes) {
+        long keptFrom = current.base - limits.backlogBytesMax(current.base - first.base - neededBytes);
         List<Chunk> dropped = List.of();
         while (true) {
             var oldest = first;
             var next = oldest.next;
-            if (next == null || current.base - oldest.end() < config.backlogBytes() || isNeeded(oldest)) {
+            if (next == null
+                    || (oldest.base >= keptFrom && current.base - oldest.end() < config.backlogBytes())
+                    || isNeeded(oldest)) {
                 return dropped;
             }
             walk();
@@ -618,6 +671,7 @@ public final class Journal implements AutoCloseable {
         lock.lock();
         try {
             assert readers.length == 0 : "readers are still open";
+            isClosed = true;
             for (@Nullable Chunk chunk = first; chunk != null; chunk = chunk.next) {
                 memory.free(chunk.address, chunk.capacity);
             }

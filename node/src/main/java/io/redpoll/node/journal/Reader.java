@@ -182,6 +182,13 @@ public final class Reader implements AutoCloseable {
         }
     }
 
+    /// Marks the reader as lost if it has not reached a position. Called under the journal's lock.
+    void loseBefore(long positionMin) {
+        if (mayLose && position < positionMin) {
+            lost = true;
+        }
+    }
+
     private long largestAhead() {
         long largest = 0;
         for (@Nullable Chunk ahead = chunk; ahead != null; ahead = ahead.next) {

@@ -1,0 +1,44 @@
+package io.redpoll.node.journal;
+
+import io.redpoll.proto.process.MemoryCeiling;
+import java.util.concurrent.TimeUnit;
+
+/// Limits the bytes that are kept for replicas when the process is short of memory, whatever `repl-backlog-size` and
+/// `client-output-buffer-limit` say. The backlog shrinks first, before writes have to wait. Then slow replicas are
+/// disconnected. Safe for any thread, unless a method says otherwise.
+public final class BacklogLimits {
+    /// How long a replica may take for one large record while writes wait for memory.
+    private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long BACKLOG_BYTES_MIN = 2 << 20;
+
+    private final MemoryCeiling ceiling;
+    private boolean wasNear;
+    private long nearSinceNs;
+
+    public BacklogLimits(MemoryCeiling ceiling) {
+        this.ceiling = ceiling;
+    }
+
+    /// How many bytes may stay as backlog; at least `heldBytes` if there is enough memory.
+    ///
+    /// @param heldBytes the bytes that are in memory now
+    public long backlogBytesMax(long heldBytes) {
+        return Math.max(BACKLOG_BYTES_MIN, heldBytes + ceiling.roomBytes() - ceiling.bytes() / 12);
+    }
+
+    /// How far a replica may be behind; [Long#MAX_VALUE] if there is enough memory.
+    public long lagBytesMax() {
+        return ceiling.isNear() ? ceiling.bytes() / 32 : Long.MAX_VALUE;
+    }
+
+    /// Whether memory has been short for so long that a single large record counts as lag, too. Called periodically,
+    /// by one thread at a time.
+    public boolean isGraceOver(long nowNs) {
+        if (!wasNear) {
+            nearSinceNs = nowNs;
+        }
+        wasNear = ceiling.isNear();
+        return wasNear && nowNs - nearSinceNs >= GRACE_NS;
+    }
+}
