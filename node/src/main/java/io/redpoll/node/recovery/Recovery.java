@@ -376,8 +376,15 @@ public final class Recovery implements AutoCloseable {
     }
 
     /// Whether there is memory for a second copy of the current data.
-    private boolean hasRoomForCopy() {
-        return dispatch.keyspace().hasRoomFor(dispatch.keyspace().usedMemory());
+    boolean hasRoomForCopy() {
+        return hasRoomFor(dispatch.keyspace().usedMemory());
+    }
+
+    /// Whether this much new data can be loaded beside the current data, within `maxmemory` and the memory ceiling.
+    public boolean hasRoomFor(long bytes) {
+        var ceiling = MemoryCeiling.PROCESS;
+        long bufferBytes = ceiling.bytes() / 16;
+        return dispatch.keyspace().hasRoomFor(bytes) && ceiling.hasRoom(bytes + bufferBytes);
     }
 
     /// Replaces all data with that of the append-only file, and continues to append to the file.

@@ -83,7 +83,7 @@ public final class Reload {
         var file = TemporaryFile.in(directory.get(), "reload-", "aof");
         try {
             var pieces = write(file);
-            if (hasRoomForCopy()) {
+            if (recovery.hasRoomForCopy()) {
                 read(file, pieces);
             } else {
                 recovery.stopIfItFails(() -> {
@@ -158,10 +158,6 @@ public final class Reload {
                 }
             }
         }
-    }
-
-    private boolean hasRoomForCopy() {
-        return dispatch.keyspace().hasRoomFor(dispatch.keyspace().usedMemory());
     }
 
     /// An operation that reads or writes files.

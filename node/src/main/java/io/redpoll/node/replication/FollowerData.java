@@ -6,6 +6,7 @@ import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.rpc.Welcome;
@@ -22,6 +23,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
     private final DataLossPolicy dataLoss;
     private final Consumer<Publication> onPublished;
     private final ReassemblyBuffer buffer = new ReassemblyBuffer();
+    private final MemoryThrottle throttle;
     private @Nullable Applier applier;
     private volatile boolean isCancelled;
 
@@ -30,6 +32,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 
     /// Ends all waits soon. Called by any thread.
@@ -93,8 +96,10 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         long offset = frames.getOffset() - buffer.size();
         buffer.add(frames.getBytes());
         if (frames.getMore()) {
+            throttle.await(frames.getBytes().size());
             return;
         }
+        throttle.await(2L * buffer.size()); // for the journal and for the data
         data.cuts().beginApplying();
         try {
             data.journal().appendFrames(offset, buffer.address(), buffer.size());

@@ -6,6 +6,7 @@ import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.recovery.ReceivedCommands;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ final class FullSync implements Follower.Resynchronization {
     private final long start;
     private final EpochTable history;
     private final ReassemblyBuffer buffer;
+    private final MemoryThrottle throttle;
     private final Keyspace fresh;
     private final Applier applier;
 
@@ -47,8 +49,9 @@ final class FullSync implements Follower.Resynchronization {
         this.start = start;
         this.history = history;
         this.buffer = buffer;
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
         this.file =
-                data.keyspace().hasRoomFor(memoryBytes) ? null : data.recovery().receivedCommands();
+                data.recovery().hasRoomFor(memoryBytes) ? null : data.recovery().receivedCommands();
         this.fresh = data.recovery().newKeyspace();
         this.applier = data.applier(fresh);
     }
@@ -68,6 +71,7 @@ final class FullSync implements Follower.Resynchronization {
         if (begins) {
             applier.begin();
         }
+        throttle.await(commands.size());
         buffer.add(commands);
         buffer.drop(applier.applyComplete(buffer.address(), buffer.size()));
         if (!more && buffer.size() > 0) {

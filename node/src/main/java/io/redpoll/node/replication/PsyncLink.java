@@ -10,6 +10,7 @@ import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.SnapshotTransfer;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -82,6 +83,7 @@ final class PsyncLink implements MasterLink {
     // Used only by the link's thread.
     private final MasterStreamApplier client;
     private final ReassemblyBuffer buffer = new ReassemblyBuffer();
+    private final MemoryThrottle throttle;
     private long retryMs = RETRY_MS_MIN;
 
     /// The pause before the next attempt if the last full resynchronization failed; otherwise 0.
@@ -105,6 +107,7 @@ final class PsyncLink implements MasterLink {
         this.hasLeadersData = position.isKnown();
         this.epoch = data.journal().epochs().epoch();
         this.client = shared.client();
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
         this.heardAtNs = data.time().nowNs();
         this.downSinceNs = heardAtNs;
         this.thread = Thread.ofPlatform().daemon().name("master-link").unstarted(this::run);
@@ -301,7 +304,8 @@ final class PsyncLink implements MasterLink {
         List<byte[]> libraries;
         try {
             libraries = data.recovery().loadReceived(path, fresh, () -> {
-                isFull[0] = !data.keyspace().hasRoomFor(0);
+                // An empty file must reach the check for a master that has lost its data.
+                isFull[0] = !data.recovery().hasRoomFor(0) && hasKeys(fresh);
                 return stopped || isFull[0];
             });
         } catch (IOException e) {
@@ -342,10 +346,7 @@ final class PsyncLink implements MasterLink {
     /// apply if an operator has just named the master.
     private void requireData(Keyspace fresh, List<byte[]> libraries, RedisPosition next)
             throws IOException, InterruptedException {
-        boolean isEmpty = libraries.isEmpty();
-        for (int database = 0; database < fresh.databases(); database++) {
-            isEmpty &= fresh.size(database) == 0;
-        }
+        boolean isEmpty = libraries.isEmpty() && !hasKeys(fresh);
         if (isEmpty
                 && !mayReplace()
                 && data.keys() > 0
@@ -355,6 +356,15 @@ final class PsyncLink implements MasterLink {
                     "it has no data, perhaps because it lost it in a restart. The %d keys here are kept. REPLICAOF %s %d here replaces them; REPLICAOF NO ONE here makes this node the master"
                             .formatted(data.keys(), leader.host(), leader.port()));
         }
+    }
+
+    private static boolean hasKeys(Keyspace keyspace) {
+        for (int database = 0; database < keyspace.databases(); database++) {
+            if (keyspace.size(database) > 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// Promises the epoch that begins with the new data.
@@ -379,6 +389,7 @@ final class PsyncLink implements MasterLink {
                 throw new EOFException("the master closed the connection");
             }
             heardAtNs = data.time().nowNs();
+            throttle.await(read);
             buffer.add(part, read);
             long openBefore = client.openBytes();
             long done = client.run(buffer.address(), buffer.size(), () -> stopped);

@@ -63,6 +63,9 @@ final class ReassemblyBuffer implements AutoCloseable {
         } else if (bytes > 0) {
             Memory.move(address() + bytes, address(), left);
             buffer.writerIndex(left);
+            if (left <= KEPT_BYTES && buffer.capacity() > 4 * KEPT_BYTES) {
+                buffer.capacity(KEPT_BYTES);
+            }
         }
     }
 
