@@ -3,10 +3,15 @@ package io.redpoll.node.replication;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import io.redpoll.node.journal.BacklogLimits;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Reader;
 import io.redpoll.node.journal.RecordText;
+import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
+import io.redpoll.proto.time.MonotonicClock;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,14 +34,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The bytes are in pieces outside the heap. A piece is freed when `repl-backlog-size` bytes follow it and every
 /// replica has passed it, so that a replica that lost its connection can continue where it was. [RespReplicas] decides
-/// how far replicas may be behind.
+/// how far replicas may be behind. If memory is short, [BacklogLimits] apply as well.
 ///
 /// Guarded by this object's monitor. The thread holds the monitor while it copies a record, which is slow if a value is
 /// large. So event loops do not take the monitor, but put their messages into a queue.
 final class CommandStream implements Runnable {
     private static final Logger LOG = Logger.getLogger(CommandStream.class.getName());
     private static final int BATCH_BYTES = 128 << 10;
-    private static final int PIECE_BYTES = 64 << 10;
+
+    /// Under a memory limit, pieces are too large for the pool, which would keep their memory.
+    private static final int PIECE_BYTES = MemoryCeiling.LIMIT_BYTES == 0 ? 64 << 10 : 1 << 20;
+
     private static final int LARGE_BYTES = 1 << 20;
     private static final long SLEEP_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int PLACES = 4096;
@@ -46,6 +54,9 @@ final class CommandStream implements Runnable {
     private final String id;
     private final Reader reader;
     private final LongSupplier backlogBytes;
+    private final BacklogLimits limits = new BacklogLimits(MemoryCeiling.PROCESS);
+    private final MonotonicClock clock;
+    private final MemoryThrottle throttle;
     private final RecordText text = new RecordText();
     private final RecordText.Sink sink = new RecordText.Sink() {
         @Override
@@ -86,7 +97,7 @@ final class CommandStream implements Runnable {
     /// Some bytes of the stream. Only the last piece grows.
     private static final class Piece {
         final long start;
-        final ByteBuf bytes = ByteBufAllocator.DEFAULT.directBuffer(PIECE_BYTES, PIECE_BYTES);
+        final ByteBuf bytes = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, PIECE_BYTES);
 
         @Nullable
         Piece next;
@@ -117,10 +128,12 @@ final class CommandStream implements Runnable {
 
     /// @param reader a reader of the journal, at the position where the stream begins; closed when the stream ends
     /// @param backlogBytes `repl-backlog-size`
-    CommandStream(String id, Reader reader, LongSupplier backlogBytes) {
+    CommandStream(String id, Reader reader, LongSupplier backlogBytes, MonotonicClock clock) {
         this.id = id;
         this.reader = reader;
         this.backlogBytes = backlogBytes;
+        this.clock = clock;
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, clock);
         this.position = reader.end();
         this.end = position;
         this.first = new Piece(end);
@@ -177,7 +190,7 @@ final class CommandStream implements Runnable {
         replicas.remove(replica);
         joining.removeIf(each -> each.replica == replica);
         isUnused = replicas.isEmpty() && joining.isEmpty();
-        dropPassed();
+        dropPassed(0);
     }
 
     boolean isUnused() {
@@ -206,7 +219,7 @@ final class CommandStream implements Runnable {
     /// How many bytes a replica's position is behind the end of the stream. The largest record is not counted, so that
     /// a single value larger than `client-output-buffer-limit` does not make a replica count as slow.
     synchronized long behind(Place place) {
-        long behind = end - place.offset();
+        long behind = unsentBytes(place);
         return place.offset() < largeEnd ? Math.max(0, behind - largeBytes) : behind;
     }
 
@@ -255,12 +268,16 @@ final class CommandStream implements Runnable {
 
     private synchronized boolean writeOn() {
         boolean isAny = false;
+        long endMax = end + LARGE_BYTES;
         for (var command = unwritten.poll(); command != null; command = unwritten.poll()) {
             if (!isUnused) {
                 append(command.memoryAddress() + command.readerIndex(), command.readableBytes());
                 isAny = true;
             }
             command.release();
+            if (end >= endMax) {
+                break;
+            }
         }
         if (isAny) {
             note();
@@ -288,6 +305,7 @@ final class CommandStream implements Runnable {
             while (!isOver()) {
                 boolean isAny = readOn();
                 isAny |= writeOn();
+                freeMemory();
                 if (isAny) {
                     sendOn();
                 } else if (reader.isLost()) {
@@ -304,8 +322,25 @@ final class CommandStream implements Runnable {
         }
     }
 
-    private synchronized boolean readOn() {
+    private boolean readOn() {
         boolean found = reader.poll(BATCH_BYTES);
+        if (reader.length() < LARGE_BYTES) {
+            copyRecords();
+            return found;
+        }
+        dropPassed(reader.length());
+        throttle.await(reader.length());
+        try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            if (room.tryRenew(reader.length())) {
+                copyRecords();
+            } else {
+                end("there is no memory to send a write of %d bytes".formatted(reader.length()));
+            }
+        }
+        return found;
+    }
+
+    private synchronized void copyRecords() {
         long from = reader.position();
         long address = reader.address();
         for (int at = 0; at < reader.length() && !ended; at += Frame.size(address + at)) {
@@ -315,16 +350,34 @@ final class CommandStream implements Runnable {
         }
         position = reader.end();
         admit(position);
-        if (found) {
+        if (reader.length() > 0) {
             note();
-            dropPassed();
         }
         if (acknowledgementsWantedAt > 0 && acknowledgementsWantedAt <= position) {
             acknowledgementsWantedAt = 0;
             append(GETACK);
             note();
         }
-        return found;
+    }
+
+    /// Frees the pieces that are not needed any more. If memory is short, disconnects slow replicas.
+    private void freeMemory() {
+        dropPassed(0);
+        boolean isGraceOver = limits.isGraceOver(clock.nowNs());
+        long lagMax = limits.lagBytesMax();
+        if (lagMax == Long.MAX_VALUE) {
+            return;
+        }
+        for (var replica : all()) {
+            var place = replica.place();
+            if (place != null && (isGraceOver ? unsentBytes(place) : behind(place)) > lagMax) {
+                replica.end("it is too far behind for the memory that is left");
+            }
+        }
+    }
+
+    private synchronized long unsentBytes(Place place) {
+        return end - place.offset();
     }
 
     private void noteLarge(int bytes) {
@@ -387,11 +440,12 @@ final class CommandStream implements Runnable {
         places++;
     }
 
-    private void dropPassed() {
+    /// @param neededBytes memory that is about to be filled
+    private synchronized void dropPassed(long neededBytes) {
         if (ended || first.next == null) {
             return;
         }
-        long backlogFrom = end - backlogBytes.getAsLong();
+        long backlogFrom = end - Math.min(backlogBytes.getAsLong(), limits.backlogBytesMax(heldBytes() - neededBytes));
         for (var next = first.next; next != null && first.end() <= backlogFrom && !isNeeded(first); next = first.next) {
             first.bytes.release();
             first = next;

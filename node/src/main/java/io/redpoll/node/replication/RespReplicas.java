@@ -125,7 +125,7 @@ public final class RespReplicas implements AutoCloseable {
         var id = new byte[ID_BYTES];
         random.nextBytes(id);
         var begun = new CommandStream(
-                HexFormat.of().formatHex(id), reader, () -> config.get().backlogBytes());
+                HexFormat.of().formatHex(id), reader, () -> config.get().backlogBytes(), data.time());
         begun.join(replica, journal.end());
         stream = begun;
         begun.start();
