@@ -83,7 +83,8 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
 
     private void requireRoom(long bytes) {
         if (full.size() + bytes / PIECE_BYTES > UNCHECKED_PIECES && (ceiling.isNear() || !ceiling.hasRoom(bytes))) {
-            throw new UncheckedIOException(new IOException("not enough memory to copy a large value"));
+            var reason = "not enough memory to copy a large value";
+            throw new UncheckedIOException(reason, new IOException(reason));
         }
     }
 

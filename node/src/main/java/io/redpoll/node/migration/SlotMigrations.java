@@ -18,6 +18,7 @@ import io.redpoll.proto.rpc.TransferSlots;
 import io.redpoll.proto.rpc.TransferSlots.Step;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.BitSet;
@@ -403,6 +404,8 @@ public final class SlotMigrations implements AutoCloseable {
             return hasFailedOver(migration)
                     ? "one of the shards has another master"
                     : String.valueOf(failed.getMessage());
+        } catch (UncheckedIOException noMemory) {
+            return String.valueOf(noMemory.getMessage());
         } finally {
             longestHoldNs = Math.max(longestHoldNs, freeze.end());
         }

@@ -1,0 +1,27 @@
+package io.redpoll.node.migration;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.redpoll.node.store.Strings;
+import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
+import java.io.UncheckedIOException;
+import org.junit.jupiter.api.Test;
+
+class MigrationBufferTest {
+    @Test
+    void onlySmallValuesAreCopiedAtTheCeiling() {
+        var key = Slice.of("key");
+        var small = Slice.of("x".repeat(300_000));
+        var large = Slice.of("x".repeat(5_000_000));
+        try (var buffer = new MigrationBuffer(new MemoryCeiling(256 << 20, () -> 256 << 20, () -> 0))) {
+            buffer.string(0, key, small, Strings.NO_EXPIRY, 0);
+            assertThrows(UncheckedIOException.class, () -> buffer.string(0, key, large, Strings.NO_EXPIRY, 0));
+            assertThrows(UncheckedIOException.class, () -> {
+                for (int i = 0; i < 20; i++) {
+                    buffer.string(0, key, small, Strings.NO_EXPIRY, 0);
+                }
+            });
+        }
+    }
+}
