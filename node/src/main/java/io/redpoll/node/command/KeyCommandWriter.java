@@ -46,9 +46,12 @@ public final class KeyCommandWriter implements SnapshotSink {
         }
     }
 
-    /// Writes a string as SETRANGE commands, for a key that does not exist. The last part comes first, so that the
-    /// value is allocated only once.
+    /// Writes a string as SETRANGE commands, for a key that does not exist. The expiry time and the last part come
+    /// first, so that the value is never copied.
     public void stringInParts(Slice key, Slice value, long expiresAtMs, int partBytes) {
+        if (expiresAtMs != Strings.NO_EXPIRY) {
+            string(0, key, new Slice().point(value.address(), 0), expiresAtMs, 0);
+        }
         for (int end = value.length(); end > 0; end -= partBytes) {
             int start = Math.max(0, end - partBytes);
             between.run();
@@ -58,7 +61,6 @@ public final class KeyCommandWriter implements SnapshotSink {
             text.bulk(start);
             text.bulk(value.address() + start, end - start);
         }
-        expiry(key, expiresAtMs, text);
     }
 
     @Override

@@ -126,7 +126,7 @@ public final class Strings {
             return before;
         }
         long length = Math.max(before, Math.addExact(offset, bytes.length()));
-        record = record == 0 ? create(key, length) : table.resize(record, length, true);
+        record = record == 0 ? create(key, length) : table.resize(record, length, before > 0);
         KeyRecord.setKind(record, EDITED);
         long address = KeyRecord.valueAddress(record);
         if (offset > before) {
