@@ -1,0 +1,82 @@
+package io.redpoll.node.journal;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.node.config.JournalConfigs;
+import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// A journal whose settings allow more memory than the process has.
+class BacklogLimitsTest {
+    private static final int MIB = 1 << 20;
+
+    private long otherBytes;
+    private long nowNs;
+    private final MemoryCeiling ceiling = new MemoryCeiling(128 * MIB, this::usedBytes, () -> nowNs += 1_000_000_000);
+    private final Journal journal = new Journal(
+            JournalConfigs.in("none").backlog(10L << 30).followerLag(0).build(), MIB, ceiling);
+
+    private long usedBytes() {
+        return otherBytes + journal.memoryBytes();
+    }
+
+    @AfterEach
+    void close() {
+        journal.close();
+        assertEquals(0, journal.memoryBytes());
+    }
+
+    private void append(int count, int bytes) {
+        var payload = Slice.of("x".repeat(bytes));
+        for (int i = 0; i < count; i++) {
+            journal.append(0, 0, 0, payload.address(), payload.length());
+            assertTrue(ceiling.hasRoom(0));
+        }
+    }
+
+    @Test
+    void backlogTakesOnlyFreeMemory() {
+        append(1_500, 100_000);
+        assertFalse(ceiling.isNear());
+        assertTrue(journal.end() - journal.heldFrom() > 80 * MIB);
+        otherBytes = 80 * MIB;
+        journal.trim(0);
+        assertFalse(ceiling.isNear());
+    }
+
+    @Test
+    void stalledReaderIsLostNearTheCeiling() {
+        try (var reader = Objects.requireNonNull(journal.reader(0))) {
+            append(900, 100_000);
+            assertFalse(reader.isLost());
+            append(600, 100_000);
+            assertTrue(reader.isLost());
+        }
+    }
+
+    @Test
+    void lastLargeRecordIsFreedWithoutAnotherAppend() {
+        try (var file = Objects.requireNonNull(journal.reader(0, false))) {
+            try (var stalled = Objects.requireNonNull(journal.reader(0))) {
+                append(1, 20 * MIB);
+                otherBytes = ceiling.roomBytes();
+                journal.trim(0);
+                assertFalse(stalled.isLost());
+                journal.trim(TimeUnit.SECONDS.toNanos(2));
+                assertTrue(stalled.isLost());
+            }
+            assertTrue(file.poll(MIB));
+            assertFalse(file.poll(MIB));
+            assertTrue(journal.memoryBytes() <= 2 * MIB);
+            append(1, 10);
+            assertTrue(file.poll(MIB));
+            assertEquals(journal.end(), file.end());
+        }
+    }
+}
