@@ -30,8 +30,8 @@ record Account(
     /// The default user if nothing is configured.
     static final Account OPEN = new Account(true, true, List.of(), false, Permissions.EVERYTHING, List.of());
 
-    /// The average heap size of a rule, not counting its text.
-    private static final long RULE_BYTES = 150;
+    /// The heap size of the hash of a password.
+    private static final long HASH_BYTES = 112;
 
     private static final String WRONG_HASH =
             "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
@@ -177,10 +177,9 @@ record Account(
 
     /// An estimate of the heap that the account takes.
     long bytes() {
-        var text = toString();
-        return text.length()
-                + RULE_BYTES
-                        * text.chars().filter(character -> character == ' ').count();
+        return HASH_BYTES * hashes.size()
+                + permissions.bytes()
+                + selectors.stream().mapToLong(Permissions::bytes).sum();
     }
 
     /// The format of ACL LIST: the rules that create this account from [#NEW].

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A user that ACL rules describe. The object stays the same as long as the user exists; sessions refer to it.
 public final class AclUser implements User {
+    private static final int OBJECT_BYTES = 192;
+
     private final String name;
     private final AclLog log;
     private volatile Account account;
@@ -25,7 +27,7 @@ public final class AclUser implements User {
         this.log = log;
         this.account = account;
         this.isUnrestricted = account.permissions().allowEverything();
-        this.bytes = account.bytes();
+        this.bytes = ownBytes(name) + account.bytes();
     }
 
     @Override
@@ -47,7 +49,12 @@ public final class AclUser implements User {
         isUnrestricted = false;
         account = next;
         isUnrestricted = next.permissions().allowEverything();
-        bytes = next.bytes();
+        bytes = ownBytes(name) + next.bytes();
+    }
+
+    /// The heap that a user takes without its rules.
+    static long ownBytes(String name) {
+        return (long) OBJECT_BYTES + name.length();
     }
 
     /// An estimate of the heap that the user takes.

@@ -15,11 +15,13 @@ final class ChannelRules {
                     + " and does not have any effect. Try 'resetchannels' to start with an empty list of channels";
 
     private final boolean allowsAll;
+    private final long bytes;
     private final List<GlobPattern> patterns;
 
     private ChannelRules(boolean allowsAll, List<GlobPattern> patterns) {
         this.allowsAll = allowsAll;
         this.patterns = patterns;
+        this.bytes = patterns.stream().mapToLong(GlobPattern::heapBytes).sum();
     }
 
     boolean allowsAll() {
@@ -56,6 +58,11 @@ final class ChannelRules {
         var next = new ArrayList<>(patterns);
         next.add(new GlobPattern(pattern));
         return new ChannelRules(false, List.copyOf(next));
+    }
+
+    /// An estimate of the heap that the rules take.
+    long bytes() {
+        return bytes;
     }
 
     /// The format of ACL GETUSER; empty if there are no channels.

@@ -21,10 +21,14 @@ import org.jspecify.annotations.Nullable;
 final class CommandRules {
     private static final String ALL = "@all";
 
+    /// The heap size of a string in a collection, without its text.
+    private static final long STRING_BYTES = 56;
+
     static final CommandRules NONE = new CommandRules(false, new BitSet(), Map.of(), List.of("-" + ALL));
     static final CommandRules EVERYTHING = new CommandRules(true, new BitSet(), Map.of(), List.of("+" + ALL));
 
     private final boolean allowsAll;
+    private final long bytes;
 
     /// The ids of the allowed commands; not used if all are allowed.
     private final BitSet allowed;
@@ -41,6 +45,7 @@ final class CommandRules {
         this.allowed = allowed;
         this.firstArguments = firstArguments;
         this.rules = rules;
+        this.bytes = rules.stream().mapToLong(CommandRules::bytesOf).sum();
     }
 
     boolean allowsAll() {
@@ -152,6 +157,16 @@ final class CommandRules {
         }
         next.add(rule);
         return List.copyOf(next);
+    }
+
+    /// An estimate of the heap that the rules take.
+    long bytes() {
+        return bytes;
+    }
+
+    /// A rule for a first argument is also in [#firstArguments].
+    private static long bytesOf(String rule) {
+        return (STRING_BYTES + rule.length()) * (rule.contains("|") ? 3 : 1);
     }
 
     /// The format of ACL LIST.

@@ -14,6 +14,9 @@ final class DatabaseRules {
     static final DatabaseRules NONE = new DatabaseRules(List.of());
     static final DatabaseRules EVERYTHING = new DatabaseRules(null);
 
+    /// The heap size of a boxed number in a list.
+    private static final long NUMBER_BYTES = 24;
+
     /// The allowed databases; null if all are allowed.
     private final @Nullable List<Integer> databases;
 
@@ -73,6 +76,11 @@ final class DatabaseRules {
             databases.add(Integer.parseInt(number));
         }
         return new DatabaseRules(List.copyOf(databases));
+    }
+
+    /// An estimate of the heap that the rules take.
+    long bytes() {
+        return databases == null ? 0 : NUMBER_BYTES * databases.size();
     }
 
     /// The format of ACL GETUSER.

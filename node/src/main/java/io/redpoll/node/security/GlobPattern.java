@@ -10,6 +10,9 @@ import java.nio.charset.StandardCharsets;
 
 /// A pattern for names of keys or channels. Immutable; its bytes outside the heap are freed together with the object.
 final class GlobPattern {
+    /// The heap size of a pattern with its arena and cleaner, without the text.
+    private static final int OBJECT_BYTES = 320;
+
     /// The pattern, with one character for each byte.
     final String text;
 
@@ -20,6 +23,10 @@ final class GlobPattern {
         var latin = text.getBytes(StandardCharsets.ISO_8859_1);
         bytes = Arena.ofAuto().allocate(Math.max(1, latin.length));
         Memory.copy(latin, 0, bytes.address(), latin.length);
+    }
+
+    long heapBytes() {
+        return (long) OBJECT_BYTES + text.length();
     }
 
     boolean matches(Slice name) {

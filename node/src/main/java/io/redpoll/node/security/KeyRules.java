@@ -23,11 +23,13 @@ final class KeyRules {
     }
 
     private final boolean allowsAll;
+    private final long bytes;
     private final List<Rule> rules;
 
     private KeyRules(boolean allowsAll, List<Rule> rules) {
         this.allowsAll = allowsAll;
         this.rules = rules;
+        this.bytes = rules.stream().mapToLong(rule -> rule.pattern.heapBytes()).sum();
     }
 
     boolean allowsAll() {
@@ -84,6 +86,11 @@ final class KeyRules {
             next.add(new Rule(new GlobPattern(pattern), reads, writes));
         }
         return new KeyRules(false, List.copyOf(next));
+    }
+
+    /// An estimate of the heap that the rules take.
+    long bytes() {
+        return bytes;
     }
 
     /// The format of ACL LIST; empty if there are no keys.

@@ -13,6 +13,9 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     /// new rule is compared with all others.
     private static final int RULES_MAX = 1000;
 
+    /// The heap size of this object and its parts, without any rule.
+    private static final int OBJECT_BYTES = 320;
+
     static final Permissions NONE =
             new Permissions(CommandRules.NONE, KeyRules.NONE, ChannelRules.NONE, DatabaseRules.EVERYTHING);
     static final Permissions EVERYTHING = new Permissions(
@@ -126,6 +129,11 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
         if (name.chars().anyMatch(character -> character == 0 || Character.isWhitespace(character))) {
             throw RuleException.syntax();
         }
+    }
+
+    /// An estimate of the heap that the permissions take.
+    long bytes() {
+        return OBJECT_BYTES + commands.bytes() + keys.bytes() + channels.bytes() + databases.bytes();
     }
 
     /// The format of ACL LIST: the rules that create these permissions from [#NONE].

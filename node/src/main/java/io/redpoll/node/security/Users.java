@@ -6,6 +6,8 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.command.User;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.peer.PeerLogin;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,11 +25,17 @@ public final class Users {
     public static final String DEFAULT = "default";
 
     /// The limit for the heap that all users take.
-    private static final long BYTES_MAX =
-            Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 8);
+    private static final long BYTES_MAX = 32L << 20;
+
+    /// How far a change may exceed the limit between its rules, so that a password can be replaced at the limit.
+    private static final int INTERIM_BYTES = 64 << 10;
+
+    /// The heap that each word of a selector, or number of a list, takes while it is parsed.
+    private static final int WORD_BYTES = 64;
 
     private static final CommandTable NO_COMMANDS = CommandTable.of();
 
+    private final HeapAccount heap = HeapBudget.USERS.open(BYTES_MAX);
     private final AclLog log;
     private final BooleanSupplier allowsAllChannels;
     private final AclUser defaultUser;
@@ -45,6 +53,7 @@ public final class Users {
         this.defaultUser = new AclUser(DEFAULT, log, Account.OPEN);
         this.clusterUser = new AclUser(PeerLogin.CLUSTER_USER, log, Account.NEW);
         users.put(DEFAULT, defaultUser);
+        updateCharge();
     }
 
     /// Sets the task that runs after each change of a user. It must not block.
@@ -88,6 +97,7 @@ public final class Users {
                 account = account.with(">" + latin(password), NO_COMMANDS, Account.NEW);
             }
             defaultUser.account(account);
+            updateCharge();
         } catch (RuleException e) {
             throw new IllegalStateException("every password can be set: " + e.reason(), e);
         }
@@ -163,6 +173,7 @@ public final class Users {
         } else {
             user.account(account);
         }
+        updateCharge();
         onChange.run();
         return user;
     }
@@ -171,13 +182,27 @@ public final class Users {
     private Account after(String name, List<String> rules, CommandTable table) {
         requireName(name);
         var user = users.get(name);
-        var account = with(rules, user == null ? initial() : user.account(), table);
-        long more = account.bytes() - (user == null ? 0 : user.bytes());
-        long present = users.values().stream().mapToLong(AclUser::bytes).sum();
-        if (more > 0 && present + more > BYTES_MAX) {
+        long presentBytes = user == null ? 0 : user.bytes();
+        long bytesMax = presentBytes + Math.max(0, heap.bytesMax() - heap.usedBytes()) - AclUser.ownBytes(name);
+        var account = with(rules, user == null ? initial() : user.account(), table, bytesMax + INTERIM_BYTES);
+        requireRoom(account.bytes(), bytesMax);
+        return account;
+    }
+
+    private static void requireRoom(long bytes, long bytesMax) {
+        if (bytes > bytesMax) {
             throw CommandException.error("There is no memory for more ACL rules");
         }
-        return account;
+    }
+
+    /// Charges even beyond the limit, because users from a file or from the cluster are never refused.
+    private void updateCharge() {
+        heap.charge(users.values().stream().mapToLong(AclUser::bytes).sum() - heap.usedBytes());
+    }
+
+    /// An estimate of the heap that all users take.
+    long bytes() {
+        return heap.usedBytes();
     }
 
     private static void requireName(String name) {
@@ -188,14 +213,18 @@ public final class Users {
         }
     }
 
-    private Account with(List<String> rules, Account before, CommandTable table) {
+    private Account with(List<String> rules, Account before, CommandTable table, long bytesMax) {
         var account = before;
         for (var rule : withWholeSelectors(rules)) {
+            long separators =
+                    rule.chars().filter(next -> next == ' ' || next == ',').count();
+            requireRoom(rule.length() + WORD_BYTES * separators, bytesMax);
             try {
                 account = account.with(rule, table, initial());
             } catch (RuleException e) {
                 throw CommandException.error("Error in ACL SETUSER modifier '" + rule + "': " + e.reason());
             }
+            requireRoom(account.bytes(), bytesMax);
         }
         return account;
     }
@@ -246,6 +275,7 @@ public final class Users {
             throw CommandException.error("The 'default' user cannot be removed");
         }
         var removed = users.remove(name);
+        updateCharge();
         onChange.run();
         return removed;
     }
@@ -268,6 +298,7 @@ public final class Users {
         users.keySet().retainAll(accounts.keySet());
         accounts.forEach((name, account) -> users.computeIfAbsent(name, added -> new AclUser(added, log, account))
                 .account(account));
+        updateCharge();
         onChange.run();
         return changed;
     }
@@ -276,7 +307,7 @@ public final class Users {
         Map<String, Account> accounts = new TreeMap<>();
         for (var line : lines) {
             var name = line.getFirst();
-            if (accounts.put(name, with(line.subList(1, line.size()), initial(), table)) != null) {
+            if (accounts.put(name, with(line.subList(1, line.size()), initial(), table, Long.MAX_VALUE)) != null) {
                 throw CommandException.error("Duplicate user '" + name + "' found");
             }
         }

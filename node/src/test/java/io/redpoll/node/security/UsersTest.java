@@ -12,8 +12,10 @@ import io.redpoll.node.metrics.Clock;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class UsersTest {
@@ -147,5 +149,30 @@ class UsersTest {
         var all = new ArrayList<>(List.of(first));
         all.addAll(others);
         return all;
+    }
+
+    @Test
+    void namesCountTowardsTheLimit() {
+        var name = "n".repeat(60_000);
+        assertThrows(
+                CommandException.class,
+                () -> IntStream.range(0, 600).forEach(i -> users.set(i + name, List.of(), TABLE)));
+        users.replaceAll(List.of(), TABLE);
+        users.set(name, List.of(), TABLE);
+    }
+
+    @Test
+    void limitIsCheckedAfterEachRule() {
+        var rules = new ArrayList<>(Collections.nCopies(40, "(~" + "x".repeat(1 << 20) + ")"));
+        rules.add("reset");
+        assertThrows(CommandException.class, () -> users.set("user", rules, TABLE));
+    }
+
+    @Test
+    void loadedUsersMayExceedTheLimitAndCanBeDisabled() {
+        users.replaceAll(List.of(List.of("n".repeat(33 << 20)), List.of("user", "on", ">old")), TABLE);
+        assertThrows(CommandException.class, () -> users.set("user", List.of("db=1,2,3"), TABLE));
+        users.set("user", List.of(">new", "<old", "off"), TABLE);
+        users.replaceAll(List.of(), TABLE);
     }
 }
