@@ -73,6 +73,9 @@ public final class HotKeysCommands implements Family {
         if (goesOn(before) || !search.compareAndSet(before, new HotKeys(wanted, clock.nowMs()))) {
             throw CommandException.error("hotkey tracking session already in progress");
         }
+        if (before != null) {
+            before.discard();
+        }
         call.reply().ok();
     }
 
@@ -200,7 +203,9 @@ public final class HotKeysCommands implements Family {
         if (goesOn(last)) {
             throw CommandException.error("hotkey tracking session in progress, stop tracking first");
         }
-        search.compareAndSet(last, null);
+        if (last != null && search.compareAndSet(last, null)) {
+            last.discard();
+        }
         call.reply().ok();
     }
 

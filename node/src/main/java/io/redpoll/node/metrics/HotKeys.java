@@ -127,6 +127,16 @@ public final class HotKeys {
         }
     }
 
+    /// Frees the rankings of a search that has ended.
+    public synchronized void discard() {
+        if (byTime != null) {
+            byTime.clear();
+        }
+        if (byBytes != null) {
+            byBytes.clear();
+        }
+    }
+
     /// Called after each command.
     public synchronized void ran(long tookNs, long bytes) {
         ofAll = ofAll.plus(tookNs, bytes);

@@ -1,5 +1,7 @@
 package io.redpoll.node.metrics;
 
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -12,14 +14,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param <E> the type of an entry
 public final class RecentEntries<E> {
-    static final int BYTES_MAX = 8 << 20;
+    /// The limit of one log. The share is divided among three command logs, ACL LOG, the audit log and HOTKEYS.
+    public static final long BYTES_MAX = Math.min(8 << 20, HeapBudget.LOGS.bytesMax() / 6);
 
     /// The approximate heap memory of an entry, without its texts.
     private static final int ENTRY_BYTES = 200;
 
     private final ToLongFunction<E> textBytes;
     private final Deque<E> entries = new ArrayDeque<>();
-    private long bytes;
+    private final HeapAccount heap = HeapBudget.LOGS.open(BYTES_MAX);
 
     /// @param textBytes estimates the heap memory of an entry's texts
     public RecentEntries(ToLongFunction<E> textBytes) {
@@ -30,7 +33,7 @@ public final class RecentEntries<E> {
     /// memory.
     public void add(E entry, long max) {
         entries.addFirst(entry);
-        bytes += bytesOf(entry);
+        heap.charge(bytesOf(entry));
         trim(max);
     }
 
@@ -40,8 +43,8 @@ public final class RecentEntries<E> {
 
     /// Forgets the oldest if there are more than `max`.
     private void trim(long max) {
-        while (entries.size() > max || bytes > BYTES_MAX) {
-            bytes -= bytesOf(entries.removeLast());
+        while (entries.size() > max || heap.usedBytes() > heap.bytesMax()) {
+            heap.release(bytesOf(entries.removeLast()));
         }
     }
 
@@ -51,7 +54,7 @@ public final class RecentEntries<E> {
             var entry = all.next();
             if (wanted.test(entry)) {
                 all.remove();
-                bytes -= bytesOf(entry);
+                heap.release(bytesOf(entry));
                 return entry;
             }
         }
@@ -69,6 +72,6 @@ public final class RecentEntries<E> {
 
     public void clear() {
         entries.clear();
-        bytes = 0;
+        heap.release(heap.usedBytes());
     }
 }

@@ -1,6 +1,8 @@
 package io.redpoll.node.metrics;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -41,6 +43,9 @@ final class TopKeys {
     private final long[] sketch = new long[ROWS * COLUMNS];
     private final @Nullable Kept[] kept;
 
+    /// For the names. A search has two rankings.
+    private final HeapAccount heap = HeapBudget.LOGS.open(RecentEntries.BYTES_MAX / 2);
+
     /// @param count how many keys are wanted, at least one
     TopKeys(int count) {
         kept = new Kept[count];
@@ -56,7 +61,7 @@ final class TopKeys {
         for (int i = 0; i < kept.length; i++) {
             var each = kept[i];
             if (each == null) {
-                kept[i] = new Kept(key, sum);
+                keep(i, key, sum);
                 return;
             }
             if (each.is(key)) {
@@ -68,8 +73,21 @@ final class TopKeys {
             }
         }
         if (sum > sumAt(least)) {
-            kept[least] = new Kept(key, sum);
+            keep(least, key, sum);
         }
+    }
+
+    /// Ignores the key if there is no room for its name.
+    private void keep(int index, Slice key, long sum) {
+        var replaced = kept[index];
+        if (heap.tryCharge((long) key.length() - (replaced == null ? 0 : replaced.name.length))) {
+            kept[index] = new Kept(key, sum);
+        }
+    }
+
+    void clear() {
+        Arrays.fill(kept, null);
+        heap.release(heap.usedBytes());
     }
 
     private long sumAt(int index) {

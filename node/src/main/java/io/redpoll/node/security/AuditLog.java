@@ -4,7 +4,10 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.metrics.RecentEntries;
 import io.redpoll.proto.file.PrivateFiles;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.Writer;
@@ -14,8 +17,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -27,13 +30,16 @@ import org.jspecify.annotations.Nullable;
 /// is full, lines are dropped; the next line contains their number. Safe for any thread.
 public final class AuditLog implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(AuditLog.class.getName());
-    private static final int QUEUE_MAX = 10_000;
+
+    /// The heap size of a queued line, without its text.
+    private static final int LINE_BYTES = 64;
 
     /// Marks the end of the queue, for the writing thread.
     private static final String END = "";
 
     private final Clock clock;
-    private final BlockingQueue<String> lines = new ArrayBlockingQueue<>(QUEUE_MAX);
+    private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
+    private final HeapAccount heap = HeapBudget.LOGS.open(RecentEntries.BYTES_MAX);
     private final AtomicLong lost = new AtomicLong();
     private final @Nullable Thread thread;
 
@@ -103,14 +109,22 @@ public final class AuditLog implements AutoCloseable {
     }
 
     private void add(JsonObject entry) {
-        if (!lines.offer(entry.toString())) {
+        var line = entry.toString();
+        if (heap.tryCharge(bytesOf(line))) {
+            lines.add(line);
+        } else {
             lost.incrementAndGet();
         }
+    }
+
+    private static long bytesOf(String line) {
+        return LINE_BYTES + 2L * line.length();
     }
 
     private void write(Writer writer) {
         try (writer) {
             for (var line = lines.take(); !line.equals(END); line = lines.take()) {
+                heap.release(bytesOf(line));
                 writer.append(line).append('\n');
                 long missing = lost.getAndSet(0);
                 if (missing > 0) {
@@ -134,8 +148,10 @@ public final class AuditLog implements AutoCloseable {
             return;
         }
         try {
-            lines.put(END);
+            lines.add(END);
             thread.join();
+            lines.clear(); // not empty after a write error
+            heap.release(heap.usedBytes());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
