@@ -7,6 +7,8 @@ import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// Connections are kept for ten seconds after their last use, as in Redis. Safe for any thread; blocks.
 public final class KeyMigrator implements AutoCloseable {
     private static final long KEPT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long IDLE_CONNECTIONS_MAX = 64;
     private static final long TURN_MS = 5;
     private static final int GROUP_KEYS = 1000;
     private static final int GROUP_BYTES = 16 << 20;
@@ -137,6 +140,8 @@ public final class KeyMigrator implements AutoCloseable {
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
     private final Map<Address, MigrationTarget> idle = new ConcurrentHashMap<>();
+    private final HeapAccount idleHeap = HeapBudget.MIGRATIONS.open(
+            Math.min(IDLE_CONNECTIONS_MAX * MigrationTarget.HEAP_BYTES, HeapBudget.MIGRATIONS.bytesMax() / 4));
 
     /// @param tls for connections to other servers
     public KeyMigrator(DispatchContext dispatch, PeerChannels peers, TlsContext tls, ScheduledExecutorService timer) {
@@ -162,6 +167,7 @@ public final class KeyMigrator implements AutoCloseable {
         var progress = new Progress(wanted.keys());
         var kept = idle.remove(wanted.target());
         if (kept != null) {
+            idleHeap.release(MigrationTarget.HEAP_BYTES);
             try {
                 return run(wanted, client, kept, progress);
             } catch (SocketTimeoutException e) {
@@ -220,9 +226,14 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     private void keep(Address address, MigrationTarget target) {
+        if (!idleHeap.tryCharge(MigrationTarget.HEAP_BYTES)) {
+            target.close();
+            return;
+        }
         target.usedNow();
         idle.merge(address, target, (before, now) -> {
             before.close();
+            idleHeap.release(MigrationTarget.HEAP_BYTES);
             return now;
         });
     }
@@ -431,10 +442,17 @@ public final class KeyMigrator implements AutoCloseable {
     public void closeIdle() {
         long now = System.nanoTime();
         idle.forEach((address, target) -> {
-            if (now - target.usedAtNs() > KEPT_NS && idle.remove(address, target)) {
-                target.close();
+            if (now - target.usedAtNs() > KEPT_NS) {
+                closeIfIdle(address, target);
             }
         });
+    }
+
+    private void closeIfIdle(Address address, MigrationTarget target) {
+        if (idle.remove(address, target)) {
+            target.close();
+            idleHeap.release(MigrationTarget.HEAP_BYTES);
+        }
     }
 
     private static byte[] bytes(String text) {
@@ -444,6 +462,6 @@ public final class KeyMigrator implements AutoCloseable {
     @Override
     public void close() {
         doubts.close();
-        idle.values().forEach(MigrationTarget::close);
+        idle.forEach(this::closeIfIdle);
     }
 }

@@ -5,6 +5,8 @@ import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.DeleteCopiesRequest;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SlotMove;
@@ -32,8 +34,12 @@ final class KeysInDoubt implements AutoCloseable {
     /// How often to look whether the move has ended, or the target's shard has another master.
     private static final int CHECK_MS = 200;
 
+    /// The approximate heap overhead of a key, in addition to the copies of its name.
+    private static final int KEY_BYTES = 160;
+
     private final DispatchContext dispatch;
     private final PeerChannels peers;
+    private final HeapAccount heap = HeapBudget.MIGRATIONS.open();
     private volatile boolean isClosed;
 
     KeysInDoubt(DispatchContext dispatch, PeerChannels peers) {
@@ -58,6 +64,9 @@ final class KeysInDoubt implements AutoCloseable {
     /// @param connection the connection over which they were sent; this object closes it
     void resolve(List<byte[]> keys, MigrationTarget connection) {
         var move = leaving(HashSlot.of(keys.getFirst()));
+        long bytes = MigrationTarget.HEAP_BYTES
+                + keys.stream().mapToLong(key -> KEY_BYTES + 2L * key.length).sum();
+        heap.charge(bytes); // above the limit, the next MIGRATE is refused
         Thread.ofVirtual().name("keys in doubt").start(() -> {
             try (connection) {
                 if (move != null) {
@@ -66,6 +75,7 @@ final class KeysInDoubt implements AutoCloseable {
             } catch (InterruptedException closing) {
                 Thread.currentThread().interrupt();
             } finally {
+                heap.release(bytes);
                 keys.forEach(key -> dispatch.keysInTransit().remove(SlotReceiver.DATABASE, key));
             }
         });

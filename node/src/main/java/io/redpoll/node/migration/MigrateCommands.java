@@ -11,11 +11,12 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 
 /// MIGRATE, which moves keys to another server.
 public final class MigrateCommands implements Family {
@@ -24,17 +25,14 @@ public final class MigrateCommands implements Family {
     private static final int PORT_MAX = 65_535;
     private static final long DEFAULT_TIMEOUT_MS = 1000;
 
-    /// The limit for the heap memory of all migrations together. Migrations continue if their clients
-    /// disconnect, so nothing else limits them.
-    private static final long HEAP_BYTES_MAX =
-            Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 8);
-
     /// The approximate heap memory of a migration, without the names of its keys.
     private static final int MIGRATION_BYTES = 256 << 10;
 
     private final KeyMigrator migrations;
     private final Executor background;
-    private final AtomicLong heapBytes = new AtomicLong();
+
+    /// Migrations continue if their clients disconnect, so nothing else limits them.
+    private final HeapAccount heap = HeapBudget.MIGRATIONS.open();
 
     /// @param background runs migrations, which wait for the other server
     public MigrateCommands(KeyMigrator migrations, Executor background) {
@@ -68,8 +66,7 @@ public final class MigrateCommands implements Family {
             call.reply().simple("NOKEY");
             return;
         }
-        if (heapBytes.addAndGet(bytes) > HEAP_BYTES_MAX) {
-            heapBytes.addAndGet(-bytes);
+        if (!heap.tryCharge(bytes)) {
             throw CommandException.error("too many keys are being migrated, try again later");
         }
         var session = call.session();
@@ -92,7 +89,7 @@ public final class MigrateCommands implements Family {
         try {
             return migrations.run(wanted);
         } finally {
-            heapBytes.addAndGet(-bytes);
+            heap.release(bytes);
         }
     }
 

@@ -22,6 +22,9 @@ final class MigrationTarget implements AutoCloseable {
     /// No database was selected yet, or it is unknown which one.
     static final int NONE = -1;
 
+    /// The approximate heap memory of a connection, with its buffers and TLS.
+    static final int HEAP_BYTES = 112 << 10;
+
     private static final int LINE_BYTES_MAX = 4096;
     private static final int PART_BYTES = 1 << 20;
 

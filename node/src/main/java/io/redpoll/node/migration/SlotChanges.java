@@ -12,6 +12,8 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.Reader;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -40,7 +42,7 @@ final class SlotChanges implements AutoCloseable {
     private static final int LAG_BYTES_MAX = 32 << 20;
 
     /// The heap limit for the names of stale keys.
-    private static final int STALE_BYTES_MAX = 64 << 20;
+    private static final int STALE_BYTES_MAX = (int) Math.min(64 << 20, HeapBudget.MIGRATIONS.bytesMax());
 
     /// The approximate heap overhead of a key, in addition to its name.
     private static final int KEY_BYTES = 64;
@@ -59,7 +61,7 @@ final class SlotChanges implements AutoCloseable {
     private final Queue<Part> parts = new ArrayDeque<>();
     private final BitSet copiedSlots = new BitSet();
     private final Set<byte[]> stale = new TreeSet<>(Arrays::compareUnsigned);
-    private long staleBytes;
+    private final HeapAccount heap = HeapBudget.MIGRATIONS.open(STALE_BYTES_MAX);
 
     /// The slot that is partly copied: its keys whose hash is below `hashEnd`, unsigned.
     private int partialSlot = -1;
@@ -99,7 +101,7 @@ final class SlotChanges implements AutoCloseable {
 
     /// Notes that a stale or omitted key was copied. Its slot is still locked.
     void copied(byte[] key) {
-        parts.add(new Part(journal.end(), () -> staleBytes -= stale.remove(key) ? KEY_BYTES + key.length : 0));
+        parts.add(new Part(journal.end(), () -> heap.release(stale.remove(key) ? KEY_BYTES + key.length : 0)));
     }
 
     /// Notes that a part of an omitted key was copied. Its slot is still locked, and all its records have been read.
@@ -111,7 +113,7 @@ final class SlotChanges implements AutoCloseable {
     }
 
     private void addStale(byte[] key) {
-        staleBytes += stale.add(key) ? KEY_BYTES + key.length : 0;
+        heap.charge(stale.add(key) ? KEY_BYTES + key.length : 0);
     }
 
     /// The keys that must be copied again, ordered by slot. Valid after [#read] has returned false.
@@ -120,7 +122,7 @@ final class SlotChanges implements AutoCloseable {
     }
 
     boolean hasManyStaleKeys() {
-        return staleBytes > STALE_BYTES_MAX / 2;
+        return HeapBudget.MIGRATIONS.usedBytes() > STALE_BYTES_MAX / 2;
     }
 
     /// Whether so much of the journal is unread that it should be read soon.
@@ -195,14 +197,18 @@ final class SlotChanges implements AutoCloseable {
         }
         for (int i = 0; i < positions.count() && !isRepeatable; i++) {
             var key = request.at(positions.at(i));
-            if (staleBytes + key.length() > STALE_BYTES_MAX && isCopied(key)) {
-                throw new IOException("too many keys were changed meanwhile");
-            }
-            if (isCopied(key)) {
-                addStale(key.toBytes(STALE_BYTES_MAX));
+            if (isCurrent(key)) {
+                markStale(key);
             }
         }
         return isRepeatable;
+    }
+
+    private void markStale(Slice key) throws IOException {
+        if (!heap.tryCharge((long) KEY_BYTES + key.length())) {
+            throw new IOException("too many keys were changed meanwhile");
+        }
+        stale.add(key.toBytes(STALE_BYTES_MAX));
     }
 
     private boolean isCopied(Slice key) {
@@ -211,12 +217,16 @@ final class SlotChanges implements AutoCloseable {
     }
 
     private boolean isCurrent(Slice key) {
-        return isCopied(key) && (key.length() > staleBytes || !stale.contains(key.toBytes(STALE_BYTES_MAX)));
+        return isCopied(key)
+                && (key.length() > Math.min(heap.usedBytes(), STALE_BYTES_MAX)
+                        || !stale.contains(key.toBytes(STALE_BYTES_MAX)));
     }
 
     @Override
     public void close() {
         reader.close();
+        stale.clear();
+        heap.release(heap.usedBytes());
     }
 
     /// The arguments of one request of a record.

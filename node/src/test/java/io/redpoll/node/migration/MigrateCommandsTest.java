@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.recovery.AllKinds;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
@@ -203,5 +204,35 @@ class MigrateCommandsTest {
                     .replaceAll(score -> Double.toString(Double.parseDouble(score.group()))));
         }
         return seen;
+    }
+
+    @Test
+    void idleConnectionsAreLimited() throws IOException {
+        here.ask("SET key value");
+        try (var target = TestServers.start("--bind", "0.0.0.0", "--requirepass", "secret")) {
+            long before = HeapBudget.MIGRATIONS.usedBytes();
+            for (int i = 1; i <= 80; i++) {
+                assertEquals(
+                        "+OK",
+                        here.ask("MIGRATE 127.0.0." + i + " " + target.port()
+                                + " key 0 10000 COPY REPLACE AUTH secret"));
+            }
+            long connections = (HeapBudget.MIGRATIONS.usedBytes() - before) / MigrationTarget.HEAP_BYTES;
+            assertTrue(connections > 0 && connections <= 64, connections + " connections");
+        }
+    }
+
+    @Test
+    void migrateIsRefusedWhileTheShareIsFull() throws IOException {
+        here.ask("SET key value");
+        var command = "MIGRATE 127.0.0.1 " + other.port() + " key 0 10000 AUTH secret";
+        var heap = HeapBudget.MIGRATIONS.open();
+        heap.charge(heap.bytesMax());
+        try {
+            assertEquals("-ERR too many keys are being migrated, try again later", here.ask(command));
+        } finally {
+            heap.release(heap.bytesMax());
+        }
+        assertEquals("+OK", here.ask(command));
     }
 }
