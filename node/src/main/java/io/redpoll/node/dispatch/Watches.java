@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.command.CommandException;
+import io.redpoll.node.command.ShrinkingSet;
 import io.redpoll.node.command.Transaction;
 import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
@@ -42,7 +43,9 @@ final class Watches {
             return;
         }
         transaction.session().hold(heapBytes(watched));
-        transactionsOfKey.computeIfAbsent(watched, none -> new HashSet<>()).add(transaction);
+        transactionsOfKey
+                .computeIfAbsent(watched, none -> new ShrinkingSet<>(HashSet::new))
+                .add(transaction);
         var keys = keysOfTransaction.computeIfAbsent(transaction, none -> new ArrayList<>());
         keys.add(watched);
         transaction.watched(keys.size());

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.NamePattern;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.command.ShrinkingSet;
 import io.redpoll.proto.bytes.Glob;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
@@ -173,7 +174,7 @@ public final class Channels {
             session.hold(heapBytes(name));
             subscriber.to(kind).add(name);
             listeners(kind).compute(name.kept(), (same, before) -> {
-                var set = before == null ? ConcurrentHashMap.<Subscriber>newKeySet() : before;
+                var set = before == null ? new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet) : before;
                 set.add(subscriber);
                 return set;
             });

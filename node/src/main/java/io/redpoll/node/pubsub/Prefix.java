@@ -1,6 +1,7 @@
 package io.redpoll.node.pubsub;
 
 import io.redpoll.node.command.Session;
+import io.redpoll.node.command.ShrinkingSet;
 import io.redpoll.proto.bytes.Slice;
 import java.util.Arrays;
 import java.util.Set;
@@ -9,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// A prefix of keys, with the sessions that want to be notified of all keys that begin with it.
 final class Prefix {
     private final byte[] bytes;
-    private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
+    private final Set<Session> sessions = new ShrinkingSet<>(ConcurrentHashMap::newKeySet);
 
     Prefix(byte[] bytes) {
         this.bytes = bytes;

@@ -3,6 +3,7 @@ package io.redpoll.node.pubsub;
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.command.Mailbox;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.command.ShrinkingSet;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -23,7 +24,7 @@ final class Subscriber {
         this.session = session;
         this.unsentBytesMax = unsentBytesMax;
         for (var kind : Kind.values()) {
-            subscriptions.put(kind, new LinkedHashSet<>());
+            subscriptions.put(kind, new ShrinkingSet<>(LinkedHashSet::new));
         }
     }
 
