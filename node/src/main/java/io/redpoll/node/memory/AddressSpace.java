@@ -28,6 +28,7 @@ final class AddressSpace {
     private static final int MAP_PRIVATE_ANONYMOUS_NORESERVE = 0x4022;
     private static final int MADV_DONTNEED = 4;
     private static final int MADV_HUGEPAGE = 14;
+    private static final int MADV_NOHUGEPAGE = 15;
 
     private static final Linker LINKER = Linker.nativeLinker();
     private static final MethodHandle MMAP = bind(
@@ -132,6 +133,22 @@ final class AddressSpace {
 
     private OutOfMemoryError exhausted() {
         return new OutOfMemoryError("all " + (end - base) + " reserved bytes of addresses are in use");
+    }
+
+    /// Maps zeroed small pages outside any address space.
+    static long mapSeparately(long bytes) {
+        long address = reserve(bytes);
+        if (address < 0) {
+            OutOfMemoryExit.endProcess(bytes);
+        }
+        open(address, bytes);
+        advise(address, bytes, MADV_NOHUGEPAGE);
+        return address;
+    }
+
+    /// Like [#discard(long, long)], for the result of [#mapSeparately(long)].
+    static void discardSeparate(long address, long bytes) {
+        advise(address, bytes, MADV_DONTNEED);
     }
 
     private static long reserve(long bytes) {

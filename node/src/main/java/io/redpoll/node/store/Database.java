@@ -1,7 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.proto.bytes.HashSlot;
-import java.util.Arrays;
+import io.redpoll.proto.process.HeapBudget;
+import java.util.stream.LongStream;
 
 /// One numbered database: the tables and counters of its slots. A slot's lock guards its entries; counters may be read
 /// without it, as estimates.
@@ -13,31 +14,43 @@ final class Database {
     /// seven eighths full, so on average two thirds of its 8-byte entries are in use.
     private static final long SPLIT_SEGMENT_BYTES_PER_RECORD = 12;
 
+    /// The size of the arrays of one database.
+    private static final int ARRAY_BYTES = HashSlot.COUNT * (2 * Long.BYTES + 3 * Integer.BYTES);
+
+    /// How many databases have their arrays in the heap, where sums over all slots are fastest: 16 with the default
+    /// heap. The other databases take memory only for the pages that are written.
+    private static final int IN_HEAP_MAX = Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / ARRAY_BYTES, 1, 16);
+
     final int number;
 
     /// For each slot: the [Segment] word of its only segment, or the [Directory] word if it has several; 0 if it is
     /// empty.
-    final long[] words = new long[HashSlot.COUNT];
+    final SlotLongs words;
 
-    final int[] counts = new int[HashSlot.COUNT];
-    final int[] volatiles = new int[HashSlot.COUNT];
+    final SlotCounts counts;
+    final SlotCounts volatiles;
 
     /// For each slot: number of hashes with fields that expire.
-    final int[] timedHashes = new int[HashSlot.COUNT];
+    final SlotCounts timedHashes;
 
     /// For each slot: a lower bound for the expiry times of its keys and of the fields of its hashes.
-    final long[] earliest = new long[HashSlot.COUNT];
+    final SlotLongs earliest;
 
     final ExpiryAlarm alarm;
 
     Database(int number, ExpiryAlarm alarm) {
         this.number = number;
         this.alarm = alarm;
-        Arrays.fill(earliest, NEVER);
+        boolean isInHeap = number < IN_HEAP_MAX;
+        words = new SlotLongs(isInHeap, 0);
+        counts = new SlotCounts(isInHeap);
+        volatiles = new SlotCounts(isInHeap);
+        timedHashes = new SlotCounts(isInHeap);
+        earliest = new SlotLongs(isInHeap, NEVER);
     }
 
     long size() {
-        return sum(counts);
+        return counts.sum();
     }
 
     /// Bytes of the tables, without the records. Needs no lock, because it is an estimate: if a slot has several
@@ -45,9 +58,9 @@ final class Database {
     long tableBytes() {
         long bytes = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            long word = words[slot];
+            long word = words.get(slot);
             if (Directory.is(word)) {
-                bytes += Directory.blockBytes(word) + counts[slot] * SPLIT_SEGMENT_BYTES_PER_RECORD;
+                bytes += Directory.blockBytes(word) + counts.get(slot) * SPLIT_SEGMENT_BYTES_PER_RECORD;
             } else if (word != 0) {
                 bytes += Segment.blockBytes(word);
             }
@@ -56,56 +69,50 @@ final class Database {
     }
 
     long volatileKeys() {
-        return sum(volatiles);
+        return volatiles.sum();
     }
 
     /// A lower bound for the expiry times of all keys.
     long earliest() {
-        long first = NEVER;
-        for (long each : earliest) {
-            first = Math.min(first, each);
-        }
-        return first;
+        return earliest.min();
     }
 
     long timedHashes() {
-        return sum(timedHashes);
+        return timedHashes.sum();
     }
 
-    /// Empties the database and returns its former tables. All slots are locked.
+    /// Empties the database and returns the tables of its non-empty slots. All slots are locked.
     long[] detach() {
-        var detached = words.clone();
-        Arrays.fill(words, 0);
-        Arrays.fill(counts, 0);
-        Arrays.fill(volatiles, 0);
-        Arrays.fill(timedHashes, 0);
-        Arrays.fill(earliest, NEVER);
-        return detached;
+        var detached = LongStream.builder();
+        for (int slot = 0; slot < HashSlot.COUNT; slot++) {
+            if (words.get(slot) != 0) {
+                detached.add(words.get(slot));
+            }
+        }
+        clear();
+        return detached.build().toArray();
+    }
+
+    private void clear() {
+        words.clear();
+        counts.clear();
+        volatiles.clear();
+        timedHashes.clear();
+        earliest.clear();
     }
 
     /// Takes over the content of another database, which is empty afterwards. All slots of both are locked.
     void take(Database other) {
-        System.arraycopy(other.words, 0, words, 0, words.length);
-        System.arraycopy(other.counts, 0, counts, 0, counts.length);
-        System.arraycopy(other.volatiles, 0, volatiles, 0, volatiles.length);
-        System.arraycopy(other.timedHashes, 0, timedHashes, 0, timedHashes.length);
-        System.arraycopy(other.earliest, 0, earliest, 0, earliest.length);
-        other.detach();
+        exchange(other);
+        other.clear();
     }
 
     /// Swaps the content of two databases. All slots of both are locked.
     void exchange(Database other) {
-        var held = new Database(number, alarm);
-        held.take(this);
-        take(other);
-        other.take(held);
-    }
-
-    private static long sum(int[] values) {
-        long sum = 0;
-        for (int value : values) {
-            sum += value;
-        }
-        return sum;
+        words.exchange(other.words);
+        counts.exchange(other.counts);
+        volatiles.exchange(other.volatiles);
+        timedHashes.exchange(other.timedHashes);
+        earliest.exchange(other.earliest);
     }
 }

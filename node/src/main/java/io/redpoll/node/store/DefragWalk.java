@@ -84,17 +84,17 @@ final class DefragWalk {
         var database = table.database();
         long position = 0;
         do {
-            if (database.words[slot] == 0) {
+            if (database.words.get(slot) == 0) {
                 return;
             }
             keyspace.locks().lock(slot);
             try {
-                long root = database.words[slot];
+                long root = database.words.get(slot);
                 if (root == 0) {
                     return;
                 }
                 position = segments.move(mover, root, position, ValueMover.STEP, this::moveKey);
-                database.words[slot] = segments.root();
+                database.words.set(slot, segments.root());
             } finally {
                 keyspace.locks().unlock(slot);
             }

@@ -125,25 +125,25 @@ final class Eviction {
     /// the same number of keys, a few tries find one; otherwise all slots are counted.
     ///
     /// Other threads change the counts meanwhile: keys may be deleted after they were counted.
-    int chooseSlot(int[] counts) {
+    int chooseSlot(SlotCounts counts) {
         for (int tries = 0; tries < TRIES; tries++) {
             int slot = random.nextInt(HashSlot.COUNT);
-            largest = Math.max(largest, counts[slot]);
-            if (largest > 0 && random.nextInt(largest) < counts[slot]) {
+            largest = Math.max(largest, counts.get(slot));
+            if (largest > 0 && random.nextInt(largest) < counts.get(slot)) {
                 return slot;
             }
         }
         long size = 0;
         largest = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            int count = counts[slot];
+            int count = counts.get(slot);
             size += count;
             largest = Math.max(largest, count);
         }
         long left = size == 0 ? 0 : random.nextLong(size);
         int chosen = -1;
         for (int slot = 0; slot < HashSlot.COUNT && left >= 0; slot++) {
-            int count = counts[slot];
+            int count = counts.get(slot);
             if (count > 0) {
                 chosen = slot;
             }

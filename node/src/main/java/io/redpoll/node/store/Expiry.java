@@ -60,10 +60,10 @@ final class Expiry {
         behind = false;
         for (int number = 0; number < keyspace.databases(); number++) {
             var database = keyspace.databaseIfPresent(number);
-            if (database != null) {
+            if (database != null && !database.earliest.isUnused()) {
                 access.begin(number, nowMs);
                 for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-                    if (database.earliest[slot] <= nowMs) {
+                    if (database.earliest.get(slot) <= nowMs) {
                         sweep(database, slot, mayRemove);
                     }
                 }
@@ -102,7 +102,7 @@ final class Expiry {
             }
             position = end;
         } while (position != 0);
-        database.earliest[slot] = earliest;
+        database.earliest.set(slot, earliest);
         behind |= earliest <= nowMs;
     }
 

@@ -118,7 +118,7 @@ final class KeyTable {
 
     /// The segment that contains a hash position; 0 if the slot is empty.
     long segmentAt(int slot, long position) {
-        return SegmentedHashTable.at(database.words[slot], position);
+        return SegmentedHashTable.at(database.words.get(slot), position);
     }
 
     boolean isSnapshotRunning() {
@@ -167,15 +167,15 @@ final class KeyTable {
         KeyRecord.write(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.clock());
         Memory.copy(key.address(), KeyRecord.keyAddress(record), keyLength);
 
-        segment = segments.room(database.words[slot], key.hash(), keyspace.version());
-        database.words[slot] = segments.root();
+        segment = segments.room(database.words.get(slot), key.hash(), keyspace.version());
+        database.words.set(slot, segments.root());
         Segment.insert(segment, Segment.tag(segment, key.hash()), record);
         Segment.setCount(segment, Segment.count(segment) + 1);
         keepOut(record);
-        database.counts[slot]++;
+        database.counts.add(slot, 1);
         countTimed(0, Encoding.of(kind));
         if (expires) {
-            database.volatiles[slot]++;
+            database.volatiles.add(slot, 1);
             expectExpiry(expiresAtMs);
         }
         access.created(key);
@@ -317,17 +317,17 @@ final class KeyTable {
         Segment.remove(segment, cell);
         int count = Segment.count(segment) - 1;
         Segment.setCount(segment, count);
-        database.counts[slot]--;
+        database.counts.add(slot, -1);
         countExpiry(KeyRecord.expires(record), false);
         countTimed(KeyRecord.encoding(record), 0);
         cache.free(record, KeyRecord.bytes(record));
-        if (database.counts[slot] == 0) {
-            SegmentedHashTable.free(cache, database.words[slot]);
-            database.words[slot] = 0;
-            database.earliest[slot] = Database.NEVER;
+        if (database.counts.get(slot) == 0) {
+            SegmentedHashTable.free(cache, database.words.get(slot));
+            database.words.set(slot, 0);
+            database.earliest.set(slot, Database.NEVER);
         } else {
-            segment = segments.shrink(database.words[slot], segment);
-            database.words[slot] = segments.root();
+            segment = segments.shrink(database.words.get(slot), segment);
+            database.words.set(slot, segments.root());
         }
     }
 
@@ -348,7 +348,7 @@ final class KeyTable {
 
     private void countExpiry(boolean before, boolean after) {
         if (before != after) {
-            database.volatiles[slot] += after ? 1 : -1;
+            database.volatiles.add(slot, after ? 1 : -1);
         }
     }
 
@@ -356,16 +356,16 @@ final class KeyTable {
     /// `after`.
     private void countTimed(int before, int after) {
         if (before == Encoding.TIMED_TABLE || after == Encoding.TIMED_TABLE) {
-            database.timedHashes[slot] +=
-                    (after == Encoding.TIMED_TABLE ? 1 : 0) - (before == Encoding.TIMED_TABLE ? 1 : 0);
+            database.timedHashes.add(
+                    slot, (after == Encoding.TIMED_TABLE ? 1 : 0) - (before == Encoding.TIMED_TABLE ? 1 : 0));
         }
     }
 
     private void expectExpiry(long atMs) {
         if (atMs < Segment.earliest(segment)) {
             Segment.setEarliest(segment, atMs);
-            if (atMs < database.earliest[slot]) {
-                database.earliest[slot] = atMs;
+            if (atMs < database.earliest.get(slot)) {
+                database.earliest.set(slot, atMs);
                 database.alarm.lowered(atMs);
             }
         }

@@ -412,7 +412,7 @@ public final class Keys {
 
     /// Number of keys in a slot, including expired ones that are not removed yet.
     public long countInSlot(int slot) {
-        return table.database().counts[slot];
+        return table.database().counts.get(slot);
     }
 
     /// Passes at most `max` keys of a slot to the visitor; returns how many.

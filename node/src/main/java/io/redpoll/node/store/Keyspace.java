@@ -86,7 +86,7 @@ public final class Keyspace {
 
     public long size(int database, int slot) {
         var content = databaseIfPresent(database);
-        return content == null ? 0 : content.counts[slot];
+        return content == null ? 0 : content.counts.get(slot);
     }
 
     /// Size of a database's tables in bytes, without the records of its keys. Approximate if other threads change them.
@@ -289,7 +289,7 @@ public final class Keyspace {
     /// Like [#flush(int, Runnable)], for a caller that holds all locks.
     public long flushLocked(int database) {
         if (database != ALL) {
-            return empty(database);
+            return empty(database, bytesPerKey());
         }
         long size = emptyAll();
         if (size > 0) {
@@ -299,32 +299,33 @@ public final class Keyspace {
     }
 
     private long emptyAll() {
+        double bytesPerKey = bytesPerKey();
         long size = 0;
         for (int each = 0; each < databases(); each++) {
-            size += empty(each);
+            size += empty(each, bytesPerKey);
         }
         return size;
     }
 
-    private long empty(int database) {
+    private long empty(int database, double bytesPerKey) {
         var content = databaseIfPresent(database);
         long size = content == null ? 0 : content.size();
         if (content != null && size > 0) {
             cancelSnapshot();
             otherChanges.add(size);
-            long bytes = bytesOf(size);
+            long bytes = (long) (size * bytesPerKey);
             reclaimer.reclaim(content.detach(), size, bytes);
         }
         return size;
     }
 
-    /// Estimates the bytes that this many keys use, from the average size of all keys.
-    private long bytesOf(long keys) {
+    /// The average size of all keys.
+    private double bytesPerKey() {
         long all = 0;
         for (int number = 0; number < databases(); number++) {
             all += size(number);
         }
-        return (long) ((double) keys / all * Math.max(0, slab.used() - reclaimer.pendingBytes()));
+        return (double) Math.max(0, slab.used() - reclaimer.pendingBytes()) / Math.max(1, all);
     }
 
     /// How often all databases were emptied at once.

@@ -34,7 +34,7 @@ final class Prefetcher {
         var words = database.words;
         for (int i = 0; i < count; i++) {
             keys[i].hash();
-            buckets[i] = words[keys[i].slot()];
+            buckets[i] = words.get(keys[i].slot());
         }
         long loaded = 0;
         for (int i = 0; i < count; i++) {

@@ -3,6 +3,8 @@ package io.redpoll.node.store;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -13,12 +15,19 @@ import org.jspecify.annotations.Nullable;
 
 /// Frees the memory of flushed databases and of large deleted values in the background.
 ///
-/// It has one thread, which is started when there is work and ends after a second without any.
+/// It has one thread, which is started when there is work and ends after a second without any. If its queue is
+/// full, the caller frees the memory itself.
 final class Reclaimer {
     /// How many elements are sampled to estimate the size of a value.
     private static final int SAMPLES = 16;
 
+    /// The approximate heap memory of a queued task.
+    private static final int TASK_BYTES = 128;
+
+    private static final long QUEUE_BYTES_MAX = Math.min(8 << 20, HeapBudget.COMMANDS.bytesMax() / 16);
+
     private final Slab slab;
+    private final HeapAccount heap = HeapBudget.COMMANDS.open(QUEUE_BYTES_MAX);
     /// Number of values in all tasks that have not ended; each task counts as at least one.
     private final AtomicLong pending = new AtomicLong();
 
@@ -62,18 +71,16 @@ final class Reclaimer {
 
     /// Frees all keys of a database.
     ///
-    /// @param words the tables of its slots, which nothing else refers to any more
+    /// @param words the tables of its non-empty slots, which nothing else refers to any more
     /// @param keys the number of keys
     /// @param bytes about how many bytes the keys use
     void reclaim(long[] words, long keys, long bytes) {
         long bytesOfSlot = bytes / words.length;
         pendingBytes.addAndGet(bytesOfSlot * words.length);
-        inBackground(keys, cache -> {
+        submit(keys, TASK_BYTES + (long) Long.BYTES * words.length, cache -> {
             var values = new ExternalValues(cache, this);
             for (long word : words) {
-                if (word != 0) {
-                    KeyTable.free(values, cache, word);
-                }
+                KeyTable.free(values, cache, word);
                 pendingBytes.addAndGet(-bytesOfSlot);
             }
         });
@@ -89,11 +96,22 @@ final class Reclaimer {
         Memory.copy(value, copy, valueLength);
         long bytes = ExternalValues.bytes(encoding, copy, SAMPLES);
         pendingBytes.addAndGet(bytes);
-        inBackground(1, ours -> {
+        submit(1, TASK_BYTES, ours -> {
             ExternalValues.free(ours, encoding, copy);
             ours.free(copy, valueLength);
             pendingBytes.addAndGet(-bytes);
         });
+    }
+
+    private void submit(long values, long heapBytes, Consumer<SlabCache> work) {
+        if (heap.tryCharge(heapBytes)) {
+            inBackground(values, work.andThen(_ -> heap.release(heapBytes)));
+            return;
+        }
+        var temporary = slab.cache();
+        work.accept(temporary);
+        temporary.close();
+        done.addAndGet(values);
     }
 
     /// @param values the number of values that the work frees; at least 1

@@ -40,7 +40,7 @@ final class Scan {
         var counts = table.database().counts;
         steps.begin();
         while (slot < HashSlot.COUNT) {
-            if (counts[slot] != 0) {
+            if (counts.get(slot) != 0) {
                 lock(slot);
                 try {
                     position = slot(slot, position, count, visitor);
@@ -67,7 +67,7 @@ final class Scan {
         long next = slot(first, position, count, visitor);
         int slot = first;
         while (next == 0 && ++slot < HashSlot.COUNT && steps.shown() < count && mayGoOn.test(slot)) {
-            if (counts[slot] != 0) {
+            if (counts.get(slot) != 0) {
                 boolean takesLock = !access.holdsAllLocks();
                 if (takesLock && !locks.tryLock(slot)) {
                     break;
@@ -100,7 +100,7 @@ final class Scan {
     /// Passes the keys of a locked slot to the visitor, starting at a position, until `count` have been passed. Returns
     /// the next position, 0 at the end.
     private long slot(int slot, long position, int count, Visitor visitor) {
-        return steps.step(table.database().words[slot], position, count, record -> {
+        return steps.step(table.database().words.get(slot), position, count, record -> {
             if (KeyRecord.isExpired(record, access.nowMs())) {
                 return false;
             }
@@ -162,7 +162,7 @@ final class Scan {
         long left = random.nextLong(size);
         int slot = 0;
         for (; slot < HashSlot.COUNT - 1; slot++) {
-            left -= counts[slot];
+            left -= counts.get(slot);
             if (left < 0) {
                 break;
             }
@@ -173,11 +173,11 @@ final class Scan {
     /// Tries random entries, including empty ones, so that keys in full and in nearly empty buckets are equally likely.
     /// The slot was chosen before it was locked, so it may be empty by now.
     private boolean randomIn(int slot, Visitor visitor) {
-        if (table.database().words[slot] == 0) {
+        if (table.database().words.get(slot) == 0) {
             return false;
         }
         for (int attempt = 0; attempt < RANDOM_ATTEMPTS; attempt++) {
-            long record = SegmentedHashTable.draw(table.database().words[slot], random);
+            long record = SegmentedHashTable.draw(table.database().words.get(slot), random);
             if (record != 0 && !KeyRecord.isExpired(record, access.nowMs())) {
                 visitor.visit(KeyRecord.key(record, key), KeyRecord.type(record));
                 return true;

@@ -78,7 +78,7 @@ public final class Snapshot {
 
     /// Saves a slot. The lock is held for one segment at a time, or for a part of one if its values are large.
     private void walk(KeyTable table, int slot, Runnable between) {
-        if (table.database().words[slot] == 0) {
+        if (table.database().words.get(slot) == 0) {
             return;
         }
         long position = 0;

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.memory.Slab;
-import io.redpoll.proto.bytes.HashSlot;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -124,7 +123,7 @@ class EvictionTest {
 
     @Test
     void lastKeyOfAllCanGoWhileASlotIsChosen() {
-        var counts = new int[HashSlot.COUNT];
+        var counts = new SlotCounts(/* isInHeap= */ true);
         var round = new AtomicInteger();
         var remover = Thread.ofPlatform().daemon().start(() -> {
             for (int next = 1; next <= ROUNDS; next++) {
@@ -134,13 +133,13 @@ class EvictionTest {
                 for (int i = 0; i < next % 5_000; i++) {
                     Thread.onSpinWait();
                 }
-                counts[FULL_SLOT] = 0;
+                counts.set(FULL_SLOT, 0);
             }
         });
         assertTimeoutPreemptively(Duration.ofSeconds(60), () -> {
             var eviction = store.access.eviction();
             for (int i = 0; i < ROUNDS; i++) {
-                counts[FULL_SLOT] = 1;
+                counts.set(FULL_SLOT, 1);
                 round.incrementAndGet();
                 int chosen = eviction.chooseSlot(counts);
                 assertTrue(chosen == FULL_SLOT || chosen == -1, "chosen " + chosen);

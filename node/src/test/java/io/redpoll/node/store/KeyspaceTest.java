@@ -8,9 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -261,5 +263,30 @@ class KeyspaceTest {
         }
         running.set(0);
         toucher.join();
+    }
+
+    @Test
+    void fullReclaimerQueueMakesTheCallerFree() {
+        var end = new CompletableFuture<Boolean>();
+        var reclaimer = store.keyspace.reclaimer();
+        reclaimer.inBackground(1, _ -> end.join());
+        try {
+            for (int i = 0; i < 100; i++) {
+                store.set("key", "value");
+                store.keyspace.flush(0, () -> {});
+            }
+            assertEquals(101, reclaimer.pending());
+            var heap = HeapBudget.COMMANDS.open();
+            heap.charge(heap.bytesMax());
+            try {
+                store.set("key", "value");
+                store.keyspace.flush(0, () -> {});
+            } finally {
+                heap.release(heap.bytesMax());
+            }
+            assertEquals(101, reclaimer.pending());
+        } finally {
+            end.complete(true);
+        }
     }
 }

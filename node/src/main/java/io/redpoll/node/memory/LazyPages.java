@@ -1,0 +1,75 @@
+package io.redpoll.node.memory;
+
+import io.redpoll.proto.bytes.Memory;
+import java.lang.ref.Cleaner;
+import java.lang.ref.Reference;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/// [#BYTES] zeroed bytes outside the heap, of which only the pages that were written take memory. They are freed
+/// together with the object. Threads may access different offsets at the same time.
+public final class LazyPages {
+    public static final int BYTES = 128 << 10;
+
+    private static final Cleaner CLEANER = Cleaner.create();
+    private static final Queue<Long> FREE_ADDRESSES = new ConcurrentLinkedQueue<>();
+
+    /// 0 before the first write.
+    private volatile long address;
+
+    /// Whether nothing was ever written.
+    public boolean isUnused() {
+        return address == 0;
+    }
+
+    public int getInt(long offset) {
+        assert offset >= 0 && offset <= BYTES - Integer.BYTES;
+        long start = address;
+        int value = start == 0 ? 0 : Memory.getInt(start + offset);
+        Reference.reachabilityFence(this);
+        return value;
+    }
+
+    public void putInt(long offset, int value) {
+        if (getInt(offset) != value) {
+            Memory.putInt((isUnused() ? map() : address) + offset, value);
+        }
+        Reference.reachabilityFence(this);
+    }
+
+    public long getLong(long offset) {
+        assert offset >= 0 && offset <= BYTES - Long.BYTES;
+        long start = address;
+        long value = start == 0 ? 0 : Memory.getLong(start + offset);
+        Reference.reachabilityFence(this);
+        return value;
+    }
+
+    public void putLong(long offset, long value) {
+        if (getLong(offset) != value) {
+            Memory.putLong((isUnused() ? map() : address) + offset, value);
+        }
+        Reference.reachabilityFence(this);
+    }
+
+    private synchronized long map() {
+        if (isUnused()) {
+            var free = FREE_ADDRESSES.poll();
+            long start = free == null ? AddressSpace.mapSeparately(BYTES) : free;
+            CLEANER.register(this, () -> {
+                AddressSpace.discardSeparate(start, BYTES);
+                FREE_ADDRESSES.add(start);
+            });
+            address = start;
+        }
+        return address;
+    }
+
+    /// Sets all bytes to 0, and returns the pages to the system.
+    public void clear() {
+        if (!isUnused()) {
+            AddressSpace.discardSeparate(address, BYTES);
+        }
+        Reference.reachabilityFence(this);
+    }
+}

@@ -1,0 +1,63 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.memory.LazyPages;
+import io.redpoll.proto.bytes.HashSlot;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// A counter for each slot of a [Database], in the heap or outside it.
+final class SlotCounts {
+    private final int @Nullable [] array;
+
+    /// Used if there is no array.
+    private final LazyPages pages = new LazyPages();
+
+    SlotCounts(boolean isInHeap) {
+        array = isInHeap ? new int[HashSlot.COUNT] : null;
+    }
+
+    int get(int slot) {
+        return array != null ? array[slot] : pages.getInt((long) Integer.BYTES * slot);
+    }
+
+    void set(int slot, int count) {
+        if (array != null) {
+            array[slot] = count;
+        } else {
+            pages.putInt((long) Integer.BYTES * slot, count);
+        }
+    }
+
+    void add(int slot, int more) {
+        set(slot, get(slot) + more);
+    }
+
+    long sum() {
+        long sum = 0;
+        if (array != null) {
+            for (int count : array) {
+                sum += count;
+            }
+        } else if (!pages.isUnused()) {
+            for (int slot = 0; slot < HashSlot.COUNT; slot++) {
+                sum += get(slot);
+            }
+        }
+        return sum;
+    }
+
+    void clear() {
+        if (array != null) {
+            Arrays.fill(array, 0);
+        }
+        pages.clear();
+    }
+
+    void exchange(SlotCounts other) {
+        for (int slot = 0; slot < HashSlot.COUNT; slot++) {
+            int count = get(slot);
+            set(slot, other.get(slot));
+            other.set(slot, count);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.redpoll.node.store;
+
+import static io.redpoll.node.Transcript.transcriptWith;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.node.TestServers;
+import io.redpoll.node.memory.Allocations;
+import io.redpoll.proto.bytes.HashSlot;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+class DatabaseTest {
+    private final ExpiryAlarm alarm = new ExpiryAlarm();
+
+    @Test
+    void manyDatabasesTakeLittleHeap() {
+        long bytes = Allocations.bytesOf(() -> {
+            for (int number = 0; number < 1000; number++) {
+                assertEquals(Database.NEVER, new Database(number, alarm).earliest());
+            }
+        });
+        assertTrue(bytes < 10 << 20, bytes + " bytes");
+    }
+
+    @Test
+    void expiryTimesMoveOutOfTheHeap() {
+        var first = new Database(0, alarm);
+        var last = new Database(999, alarm);
+        first.earliest.set(HashSlot.COUNT - 1, 5);
+        last.take(first);
+        assertEquals(Database.NEVER, first.earliest());
+        assertEquals(5, last.earliest());
+        assertFalse(last.earliest.isUnused());
+        last.detach();
+        assertEquals(Database.NEVER, last.earliest());
+    }
+
+    @Test
+    void databaseOutsideTheHeapIsSwappedAndFlushed() throws IOException {
+        try (var node = TestServers.start("--databases", "1000")) {
+            transcriptWith(node, """
+                    > MSET a 1 b 2
+                    < +OK
+                    > SELECT 999
+                    < +OK
+                    > SET c 3 EX 1000
+                    < +OK
+                    > SWAPDB 0 999
+                    < +OK
+                    > DBSIZE
+                    < :2
+                    > EXISTS a b c
+                    < :2
+                    > FLUSHDB
+                    < +OK
+                    > EXISTS a b c
+                    < :0
+                    > SWAPDB 0 999
+                    < +OK
+                    > KEYS *
+                    < [$c]
+                    """);
+        }
+    }
+}
