@@ -261,7 +261,7 @@ public final class SlotCommands implements Family {
 
     private static void run(Call call, Supplier<ProposalReply> change) {
         PendingOutcome.await(
-                call, CompletableFuture.supplyAsync(() -> reason(change.get()), Thread::startVirtualThread));
+                call, () -> CompletableFuture.supplyAsync(() -> reason(change.get()), Thread::startVirtualThread));
     }
 
     private static @Nullable String reason(ProposalReply reply) {

@@ -73,10 +73,10 @@ public final class TopologyCommands implements Family {
         if (call.count() > 4) {
             portAt(call, 4); // there is no bus port
         }
-        PendingOutcome.await(call, wait(() -> {
+        runBlocking(call, () -> {
             var failure = joining.meet(new HostAndPort(host, port));
             return failure == null ? readiness.awaitSentinels() : failure;
-        }));
+        });
     }
 
     private static int portAt(Call call, int index) {
@@ -147,11 +147,11 @@ public final class TopologyCommands implements Family {
     /// Replies with OK. As in Redis, a node that has keys is refused, because no client could reach them any more.
     void flushslots(Call call) {
         requireCluster();
-        PendingOutcome.await(call, wait(() -> {
+        runBlocking(call, () -> {
             var failure = formerSlots.deleteAllHere("DB must be empty to perform CLUSTER FLUSHSLOTS.");
             var shard = state.slots().shardOfNode(state.slots().self());
             return failure == null ? joining.assign(shard == null ? List.of() : shard.getSlotsList(), true) : failure;
-        }));
+        });
     }
 
     private static List<SlotRange> singles(Call call) {
@@ -194,7 +194,11 @@ public final class TopologyCommands implements Family {
 
     private void assign(Call call, List<SlotRange> slots, boolean remove) {
         requireCluster();
-        PendingOutcome.await(call, wait(() -> joining.assign(slots, remove)));
+        runBlocking(call, () -> joining.assign(slots, remove));
+    }
+
+    private static void runBlocking(Call call, Callable<@Nullable String> task) {
+        PendingOutcome.await(call, () -> wait(task));
     }
 
     /// Runs a task on a new thread, because the task waits for other processes.
@@ -232,7 +236,7 @@ public final class TopologyCommands implements Family {
         if (shard != null && !shard.getMaster().equals(id)) {
             throw CommandException.error("I can only replicate a master, not a replica.");
         }
-        PendingOutcome.await(call, wait(() -> {
+        runBlocking(call, () -> {
             var failure = state.slots().isMaster()
                     ? formerSlots.deleteAllHere("To set a master the node must be empty and without assigned slots.")
                     : null;
@@ -248,7 +252,7 @@ public final class TopologyCommands implements Family {
                 readiness.awaitSync(id);
             }
             return refusal;
-        }));
+        });
     }
 
     final Command clusterForget = runs("cluster|forget node-id", ADMIN, STALE, NO_ASYNC_LOADING, CHANGES_CLUSTER)
@@ -273,7 +277,7 @@ public final class TopologyCommands implements Family {
         }
         PendingOutcome.await(
                 call,
-                handOverEmptyShard(id)
+                () -> handOverEmptyShard(id)
                         .thenCompose(refusal -> refusal != null
                                 ? CompletableFuture.completedFuture(refusal)
                                 : wait(() -> propose(Proposal.newBuilder()
@@ -317,7 +321,8 @@ public final class TopologyCommands implements Family {
         if (state.slots().isMaster() && !(force && state.is(ServingState.FOLLOWER))) {
             throw CommandException.error("You should send CLUSTER FAILOVER to a replica");
         }
-        PendingOutcome.await(call, handOver(state.slots().self(), HandOverGoal.TO_LEAD, force));
+        boolean isForced = force;
+        PendingOutcome.await(call, () -> handOver(state.slots().self(), HandOverGoal.TO_LEAD, isForced));
     }
 
     private CompletableFuture<@Nullable String> handOver(String node, HandOverGoal goal, boolean force) {

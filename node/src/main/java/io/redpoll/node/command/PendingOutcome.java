@@ -5,6 +5,7 @@ import io.redpoll.proto.resp.RespWriter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Blocks a client until other processes have made a decision, without blocking its event loop. A transaction
@@ -16,15 +17,30 @@ public final class PendingOutcome implements Waiting {
 
     /// Blocks the session, then replies with OK, or the error that the outcome contains.
     ///
-    /// @param outcome null for success, otherwise the reason of the refusal
-    public static void await(Call call, CompletableFuture<@Nullable String> outcome) {
-        await(call, outcome, RespWriter::ok);
+    /// @param task starts the work; its outcome is null for success, otherwise the reason of the refusal
+    /// @throws CommandException if there is too much [BackgroundWork]; the task is not started then
+    public static void await(Call call, Supplier<CompletableFuture<@Nullable String>> task) {
+        await(call, 0, task, RespWriter::ok);
     }
 
-    /// Like [#await(Call, CompletableFuture)].
+    /// Like [#await(Call, Supplier)].
     ///
+    /// @param dataBytes the heap memory that the work keeps, in addition to the call's arguments
     /// @param success writes the reply if the outcome is null
-    public static void await(Call call, CompletableFuture<@Nullable String> outcome, Consumer<RespWriter> success) {
+    public static void await(
+            Call call,
+            long dataBytes,
+            Supplier<CompletableFuture<@Nullable String>> task,
+            Consumer<RespWriter> success) {
+        var work = BackgroundWork.begin(dataBytes + call.requireShort(1));
+        CompletableFuture<@Nullable String> outcome;
+        try {
+            outcome = task.get();
+        } catch (RuntimeException e) {
+            work.end();
+            throw e;
+        }
+        var unused = outcome.whenComplete((_, _) -> work.end());
         var session = call.session();
         var reason = outcome.exceptionally(failure -> "the sentinels do not answer: " + ErrorText.of(failure));
         if (session.isOffloaded()) {

@@ -27,5 +27,8 @@ public interface ReplyGate {
         ///
         /// @param onLoss run instead if another node may take over without the data that the reply depends on
         void whenMet(Runnable task, Runnable onLoss);
+
+        /// Lets the tasks of [#whenMet] be dropped, because the client has disconnected.
+        default void cancel() {}
     }
 }

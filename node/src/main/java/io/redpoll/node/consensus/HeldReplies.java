@@ -31,6 +31,9 @@ final class HeldReplies {
     /// The number of the last leadership (period as leader) that has ended. Its replies must not be sent any more.
     private volatile long endedLeadership;
 
+    /// How many replies were cancelled since the queue was last purged. Guarded by the queue.
+    private int cancelledCount;
+
     HeldReplies(Rule rule) {
         this.rule = rule;
     }
@@ -79,6 +82,8 @@ final class HeldReplies {
         /// Stays true once the condition was met: a lease may end while a large reply is still being sent.
         private volatile boolean wasMet;
 
+        private boolean isCancelled;
+
         Reply(long leadership, long position, long madeAtNs) {
             this.leadership = leadership;
             this.position = position;
@@ -93,12 +98,25 @@ final class HeldReplies {
             return wasMet;
         }
 
+        /// Removes cancelled replies in batches, because each removal scans the queue.
+        @Override
+        public void cancel() {
+            synchronized (waiting) {
+                isCancelled = true;
+                cancelledCount++;
+                if (cancelledCount > waiting.size() / 8) {
+                    waiting.removeIf(held -> held.reply.isCancelled);
+                    cancelledCount = 0;
+                }
+            }
+        }
+
         @Override
         public void whenMet(Runnable task, Runnable onLoss) {
             boolean isLost;
             synchronized (waiting) {
                 isLost = !wasMet && leadership <= endedLeadership;
-                if (!isLost) {
+                if (!isLost && !isCancelled) {
                     waiting.add(new Held(this, task, onLoss));
                 }
             }

@@ -72,6 +72,12 @@ public final class LeaseGate implements ReplyGate {
         }
 
         @Override
+        public void cancel() {
+            first.cancel();
+            second.cancel();
+        }
+
+        @Override
         public void whenMet(Runnable task, Runnable onLoss) {
             first.whenMet(
                     () -> {

@@ -141,7 +141,7 @@ final class BlockedClientWaker {
             held.add(slot);
         }
         if (!held.tryLockAdded()) {
-            longCommands.whenOneEnds(() -> waits.retry(queue));
+            longCommands.whenOneEnds(waits.postpone(queue));
             return false;
         }
         boolean isStopped = (state.restrictions() & Admission.STOPS_CHANGES) != 0

@@ -32,6 +32,7 @@ final class KeyWaits {
         private @Nullable Entry first;
         private @Nullable Entry last;
         private int failingOnDeletion;
+        private volatile boolean isPostponed;
 
         private Queue(int db, byte[] key, int slot) {
             this.db = db;
@@ -57,6 +58,7 @@ final class KeyWaits {
 
     private final Map<NamedKey, Queue> queueOfKey = new HashMap<>();
     private final Set<KeyWait> waits = new LinkedHashSet<>();
+    private final Runnable retryPostponed = this::retryPostponed;
     private final AtomicIntegerArray entriesOfSlot = new AtomicIntegerArray(HashSlot.COUNT);
     private volatile boolean any;
 
@@ -197,6 +199,22 @@ final class KeyWaits {
         var entry = first(queue);
         if (entry != null) {
             entry.wait.retry(queue);
+        }
+    }
+
+    /// Marks a queue for a later retry, and returns the task for that. The task is the same for all queues, so it keeps
+    /// no queue whose clients have left.
+    Runnable postpone(Queue queue) {
+        queue.isPostponed = true;
+        return retryPostponed;
+    }
+
+    private void retryPostponed() {
+        for (var queue : queues(-1)) {
+            if (queue.isPostponed) {
+                queue.isPostponed = false;
+                retry(queue);
+            }
         }
     }
 

@@ -2,8 +2,8 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandException;
-import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -13,7 +13,7 @@ public final class LongCommands {
     private final ServingState state;
     private final Pauses pauses;
     private final Set<Running> running = new HashSet<>();
-    private final List<Runnable> atNextEnd = new ArrayList<>();
+    private final Set<Runnable> atNextEnd = new LinkedHashSet<>();
     private volatile boolean anyRunning;
     private volatile int overdueCount;
     private volatile boolean isEverythingHeld;
@@ -65,7 +65,7 @@ public final class LongCommands {
         whenOverdue = task;
     }
 
-    /// Runs a task when the next slow command ends; at once if none is running.
+    /// Runs a task when the next slow command ends; at once if none is running. A task that is added twice runs once.
     void whenOneEnds(Runnable task) {
         synchronized (this) {
             if (anyRunning) {

@@ -47,7 +47,10 @@ public final class Monitors {
         session.monitor(true);
         watchers.add(session);
         any = true;
-        session.atEnd(this, () -> session.monitor(false));
+        session.atEnd(this, () -> {
+            session.monitor(false);
+            removeGone();
+        });
     }
 
     boolean any() {

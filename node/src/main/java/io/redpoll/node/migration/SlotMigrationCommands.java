@@ -179,7 +179,7 @@ public final class SlotMigrationCommands implements Family {
         if (open.isEmpty()) {
             call.reply().ok();
         } else if (call.mayWait()) {
-            PendingOutcome.await(call, open.get());
+            PendingOutcome.await(call, open::get);
         } else {
             throw CommandException.error("Some slots may still move: the migration ends when the sentinels answer");
         }

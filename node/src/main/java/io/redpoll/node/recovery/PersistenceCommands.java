@@ -9,6 +9,7 @@ import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 import static io.redpoll.node.command.Flag.NO_MULTI;
 import static io.redpoll.node.command.Flag.STALE;
 
+import io.redpoll.node.command.BackgroundWork;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
@@ -61,9 +62,15 @@ public final class PersistenceCommands implements Family {
             throw CommandException.SAVE_IN_PROGRESS;
         }
         var session = call.session();
+        var work = BackgroundWork.begin(0);
         session.await(() -> {});
         background.execute(() -> {
-            boolean saved = saver.save();
+            boolean saved;
+            try {
+                saved = saver.save();
+            } finally {
+                work.end();
+            }
             session.connection().execute(() -> {
                 if (saved) {
                     session.reply().ok();

@@ -9,6 +9,7 @@ import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 import static io.redpoll.node.command.Flag.STALE;
 
+import io.redpoll.node.command.BackgroundWork;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
@@ -85,6 +86,8 @@ public final class ReplicationCommands implements Family {
             .by(this::replicaof);
 
     private void change(Session session, Optional<HostAndPort> master) {
+        var work = BackgroundWork.begin(
+                master.map(address -> 2L * address.host().length()).orElse(0L));
         boolean isQueued = session.isQueueing();
         if (isQueued) {
             told.accept(master); // for a CONFIG REWRITE that follows
@@ -103,6 +106,8 @@ public final class ReplicationCommands implements Family {
             } catch (IOException e) {
                 failure = e;
                 LOG.log(Level.SEVERE, "The role of this node cannot be changed", e);
+            } finally {
+                work.end();
             }
             if (isQueued) {
                 session.connection().execute(session::wake);

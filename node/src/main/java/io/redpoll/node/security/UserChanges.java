@@ -176,12 +176,12 @@ public final class UserChanges {
         }
     }
 
-    private static void propose(
+    private void propose(
             Call call, Supplier<CompletableFuture<@Nullable String>> change, Consumer<RespWriter> success) {
         if (!call.mayWait()) {
             throw CommandException.error("The users of a cluster cannot be changed in a transaction");
         }
-        PendingOutcome.await(call, change.get(), success);
+        PendingOutcome.await(call, users.bytes(), change, success); // a proposal has the text of all users
     }
 
     /// Rules that repeat the user's last change have no effect. Cluster clients send ACL SETUSER to every node, and

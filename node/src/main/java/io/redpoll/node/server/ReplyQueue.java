@@ -39,8 +39,9 @@ final class ReplyQueue {
 
     private boolean isPieceLeaving;
 
-    /// Whether the first reply is waiting for its condition, and a callback is registered with that condition.
-    private boolean isHeld;
+    /// The condition with which a callback is registered; null if there is none.
+    private ReplyGate.@Nullable Condition awaited;
+
     private boolean isClosed;
 
     /// @param sent called after each attempt to send replies that had to wait
@@ -113,14 +114,14 @@ final class ReplyQueue {
             channel.flush();
         }
         var held = waiting.peek();
-        if (held != null && held.condition() != null && !isPieceLeaving && !isHeld) {
-            isHeld = true;
+        if (held != null && held.condition() != null && !isPieceLeaving && awaited == null) {
+            awaited = held.condition();
             held.condition().whenMet(() -> channel.eventLoop().execute(this::release), channel::close);
         }
     }
 
     private void release() {
-        isHeld = false;
+        awaited = null;
         goOn();
     }
 
@@ -150,6 +151,9 @@ final class ReplyQueue {
     /// Called when the client has disconnected.
     void close() {
         isClosed = true;
+        if (awaited != null) {
+            awaited.cancel();
+        }
         waiting.forEach(reply -> reply.bytes().release());
         waiting.clear();
         waitingBytes.set(0);

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +10,7 @@ import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.store.SlotLocks;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class LongCommandsTest {
@@ -74,5 +76,16 @@ class LongCommandsTest {
 
     private static Session client() {
         return new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
+    }
+
+    @Test
+    void repeatedTaskIsKeptOnce() {
+        var runs = new AtomicInteger();
+        Runnable task = runs::incrementAndGet;
+        var script = scripts.begin(false);
+        scripts.whenOneEnds(task);
+        scripts.whenOneEnds(task);
+        script.end();
+        assertEquals(1, runs.get());
     }
 }

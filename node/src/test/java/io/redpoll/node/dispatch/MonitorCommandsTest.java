@@ -2,9 +2,15 @@ package io.redpoll.node.dispatch;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.TestServers;
+import io.redpoll.node.command.DiscardingConnection;
+import io.redpoll.node.command.Session;
+import io.redpoll.node.metrics.Clock;
+import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -108,5 +114,15 @@ class MonitorCommandsTest {
             assertTrue(monitor.read().contains("\"EVAL\""));
             assertTrue(monitor.read().contains("\"ECHO\""));
         }
+    }
+
+    @Test
+    void closedMonitorIsRemovedAtOnce() {
+        var monitors = new Monitors(Clock.SYSTEM);
+        var session =
+                new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
+        monitors.add(session);
+        session.ended();
+        assertFalse(monitors.any());
     }
 }

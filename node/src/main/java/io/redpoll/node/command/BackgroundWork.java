@@ -1,0 +1,38 @@
+package io.redpoll.node.command;
+
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+
+/// The heap memory of a command that continues if its client disconnects, so that `maxclients` does not limit it.
+/// Safe for any thread.
+public final class BackgroundWork {
+    /// The approximate heap memory of a virtual thread, a call to another process and a closed session.
+    private static final int TASK_BYTES = 16 << 10;
+
+    private static final HeapAccount HEAP = HeapBudget.COMMANDS.open(HeapBudget.COMMANDS.bytesMax() / 8);
+
+    private final long bytes;
+
+    private BackgroundWork(long bytes) {
+        this.bytes = bytes;
+    }
+
+    /// Admits work while the account is below its limit. So one large command always fits, and commands that fill the
+    /// rest of the share cannot prevent a failover.
+    ///
+    /// @param dataBytes the heap memory of the data that the work keeps
+    /// @throws CommandException if too much work is in progress
+    public static synchronized BackgroundWork begin(long dataBytes) {
+        if (HEAP.usedBytes() >= HEAP.bytesMax()) {
+            throw CommandException.error("too many administrative commands are in progress, try again later");
+        }
+        var work = new BackgroundWork(TASK_BYTES + dataBytes);
+        HEAP.charge(work.bytes);
+        return work;
+    }
+
+    /// Must be called once.
+    public void end() {
+        HEAP.release(bytes);
+    }
+}

@@ -1,0 +1,28 @@
+package io.redpoll.node.consensus;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class HeldRepliesTest {
+    @Test
+    void repliesOfClosedConnectionsAreDropped() {
+        var isSafe = new AtomicBoolean();
+        var sent = new ArrayList<Integer>();
+        var held = new HeldReplies((_, _) -> isSafe.get());
+        IntStream.range(0, 100).forEach(i -> {
+            var reply = held.reply(1, i, 0);
+            reply.whenMet(() -> sent.add(i), () -> {});
+            if (i != 7) {
+                reply.cancel();
+            }
+        });
+        isSafe.set(true);
+        held.release();
+        assertEquals(List.of(7), sent);
+    }
+}
