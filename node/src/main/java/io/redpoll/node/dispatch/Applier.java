@@ -39,6 +39,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// How many keys are prefetched into the CPU cache together.
     private static final int TOUCHED = 64;
 
+    /// Slices for more arguments than this are not kept for the next batch.
+    private static final int ARGUMENTS_KEPT_MAX = 1024;
+
     private final @Nullable Consumer<String> failed;
     private final Clock clock;
     private final CommandFinder finder;
@@ -199,6 +202,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             }
             apply(batch.command(i), batch.database(i), arguments, count);
         }
+        if (arguments.length > ARGUMENTS_KEPT_MAX) {
+            arguments = Arrays.copyOf(arguments, ARGUMENTS_KEPT_MAX);
+        }
     }
 
     /// Prefetches the keys of the commands from index `first` on into the CPU cache.
@@ -216,7 +222,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void growArguments(int count) {
         int length = arguments.length;
-        arguments = Arrays.copyOf(arguments, 2 * count);
+        arguments = Arrays.copyOf(arguments, count);
         for (int i = length; i < arguments.length; i++) {
             arguments[i] = new Slice();
         }

@@ -34,7 +34,7 @@ final class CommandTimer {
     private final int[] pending = new int[SHARED_MAX];
     private final int[] pendingSlots = new int[SHARED_MAX];
     private final KeyPositions positions = new KeyPositions();
-    private Slice[] keys = new Slice[16];
+    private final Slice[] fewKeys = new Slice[16];
     private int pendingCount;
     private long pendingBytes;
     private long sinceNs;
@@ -152,9 +152,7 @@ final class CommandTimer {
         }
         command.findKeys(call, positions);
         int count = positions.count();
-        if (count > keys.length) {
-            keys = new Slice[count];
-        }
+        var keys = count <= fewKeys.length ? fewKeys : new Slice[count];
         for (int i = 0; i < count; i++) {
             keys[i] = call.at(positions.at(i));
         }

@@ -19,6 +19,7 @@ import io.redpoll.node.command.User;
 import io.redpoll.node.store.Access;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the commands of a script: the locks are held already, and the changes of all commands become one journal
@@ -45,8 +46,7 @@ final class ScriptDispatcher implements ScriptCalls {
     private @Nullable Call call;
     private @Nullable Call outer;
     private Bounds bounds = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
-    private int[] declared = new int[8];
-    private int declaredCount;
+    private final BitSet declaredSlots = new BitSet();
     private int restrictions;
     private boolean hasRoom;
     private long startedNs;
@@ -82,15 +82,12 @@ final class ScriptDispatcher implements ScriptCalls {
         published = false;
         within = true;
         isPropagated = true;
-        declaredCount = 0;
+        declaredSlots.clear();
         newOuter.command().findKeys(newOuter, positions);
-        if (positions.count() > declared.length) {
-            declared = new int[positions.count()];
-        }
         for (int i = 0; i < positions.count(); i++) {
-            declared[declaredCount++] = newOuter.at(positions.at(i)).slot();
+            declaredSlots.set(newOuter.at(positions.at(i)).slot());
         }
-        clusterSlot = declaredCount > 0 ? declared[0] : -1;
+        clusterSlot = positions.count() > 0 ? newOuter.at(positions.at(0)).slot() : -1;
         outerMayMove = newOuter.mayMove();
         session.actFor(newOuter.session());
         session.workFor(newOuter.session());
@@ -221,7 +218,7 @@ final class ScriptDispatcher implements ScriptCalls {
             var key = current.at(positions.at(i));
             int slot = key.slot();
             requireServedHere(slot, command);
-            within &= isDeclared(slot);
+            within &= declaredSlots.get(slot);
             if (!held.holds(slot)) {
                 takeAnother(slot, command);
             }
@@ -232,15 +229,6 @@ final class ScriptDispatcher implements ScriptCalls {
         if (command.looksElsewhere && !state.isClusterEnabled()) {
             requireAll();
         }
-    }
-
-    private boolean isDeclared(int slot) {
-        for (int i = 0; i < declaredCount; i++) {
-            if (declared[i] == slot) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private void requireAll() {

@@ -107,7 +107,7 @@ final class RespCursor {
     private void reserve(int needed) {
         int had = arguments.length;
         if (needed > had) {
-            arguments = Arrays.copyOf(arguments, Math.max(needed, had * 2));
+            arguments = Arrays.copyOf(arguments, Math.min(count, had * 2));
             for (int i = had; i < arguments.length; i++) {
                 arguments[i] = new Slice();
             }

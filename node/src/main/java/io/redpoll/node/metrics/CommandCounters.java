@@ -74,7 +74,7 @@ public final class CommandCounters {
         Arrays.fill(failed, 0);
         for (var histogram : latencies) {
             if (histogram != null) {
-                histogram.clear(); // a new one for each command would be megabytes of garbage
+                histogram.clear();
             }
         }
     }

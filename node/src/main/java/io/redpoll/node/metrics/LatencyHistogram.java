@@ -14,29 +14,56 @@ public final class LatencyHistogram {
     private static final int WIDTH_1 = 256;
     private static final int HALF_BITS = 7;
     private static final int HALF = 1 << HALF_BITS;
+    private static final int BUCKETS = index(NS_MAX) + 1;
+    private static final int PAGE_BITS = 5;
+    private static final int PAGE_BUCKETS = 1 << PAGE_BITS;
 
-    private final long[] counts = new long[index(NS_MAX) + 1];
+    /// Stands for each page that has no event yet. Never written.
+    private static final long[] EMPTY_PAGE = new long[PAGE_BUCKETS];
+
+    /// Allocated at first use: all pages take 24 KB, and each thread has a histogram for each command.
+    private final long[][] pages = new long[Math.ceilDiv(BUCKETS, PAGE_BUCKETS)][];
+
     private long total;
+
+    public LatencyHistogram() {
+        Arrays.fill(pages, EMPTY_PAGE);
+    }
 
     /// Counts an event that happened `times` times.
     public void add(long ns, long times) {
-        counts[index(Math.clamp(ns, 1, NS_MAX))] += times;
+        addAt(index(Math.clamp(ns, 1, NS_MAX)), times);
+    }
+
+    private void addAt(int index, long times) {
+        var page = pages[index >> PAGE_BITS];
+        if (page == EMPTY_PAGE) {
+            page = new long[PAGE_BUCKETS];
+            pages[index >> PAGE_BITS] = page;
+        }
+        page[index & (PAGE_BUCKETS - 1)] += times;
         total += times;
+    }
+
+    private long countAt(int index) {
+        return pages[index >> PAGE_BITS][index & (PAGE_BUCKETS - 1)];
     }
 
     /// Sets all counters to 0.
     public void clear() {
         if (total > 0) {
-            Arrays.fill(counts, 0);
+            Arrays.fill(pages, EMPTY_PAGE);
             total = 0;
         }
     }
 
     /// Adds the counts of another histogram.
     public void addAll(LatencyHistogram other) {
-        for (int i = 0; i < counts.length; i++) {
-            counts[i] += other.counts[i];
-            total += other.counts[i];
+        for (int i = 0; i < BUCKETS; i++) {
+            long count = other.countAt(i);
+            if (count != 0) {
+                addAt(i, count);
+            }
         }
     }
 
@@ -51,8 +78,8 @@ public final class LatencyHistogram {
         long wanted = Math.max(1, (long) (percent / 100 * total + 0.5));
         long seen = 0;
         int at = 0;
-        while (at < counts.length - 1 && seen + counts[at] < wanted) {
-            seen += counts[at++];
+        while (at < BUCKETS - 1 && seen + countAt(at) < wanted) {
+            seen += countAt(at++);
         }
         return percent == 0 ? lowest(at) : highest(at);
     }
@@ -64,8 +91,8 @@ public final class LatencyHistogram {
         int next = 0;
         for (long bound = 1024; seen < total && bound <= 2 * NS_MAX; bound *= 2) {
             int last = index(bound);
-            while (next <= last && next < counts.length) {
-                seen += counts[next++];
+            while (next <= last && next < BUCKETS) {
+                seen += countAt(next++);
             }
             if (seen > before) {
                 level.is(highest(last) / 1000, seen);

@@ -6,6 +6,7 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.KeyTracking;
 import io.redpoll.node.command.Session;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -26,7 +27,7 @@ public final class Invalidator {
     private static final int EFFORT = 100;
 
     /// The heap limit for the names of keys that are changed together. Above it, clients are told to drop all keys.
-    private static final int NAMES_BYTES_MAX = 4 << 20;
+    private static final long NAMES_BYTES_MAX = Math.min(4 << 20, HeapBudget.COMMANDS.bytesMax() / 32);
 
     /// The approximate heap memory of a name, in addition to its bytes.
     private static final int NAME_HEAP_BYTES = 64;
@@ -34,7 +35,7 @@ public final class Invalidator {
     private final Tracking tracking;
     private final TrackingTable.Ids ids = new TrackingTable.Ids();
     private final KeyPositions positions = new KeyPositions();
-    private final List<Invalidation> own = new ArrayList<>();
+    private List<Invalidation> own = new ArrayList<>();
     private final List<Runnable> held = new ArrayList<>();
 
     /// Keys changed since the last [#endBatch()], each with the session that changed it last; for changes without a
@@ -80,7 +81,7 @@ public final class Invalidator {
         var session = current;
         if (!own.isEmpty() && session != null) {
             own.forEach(message -> write(message, session));
-            own.clear();
+            own = new ArrayList<>();
             ownBytes = 0;
         }
     }

@@ -3,6 +3,7 @@ package io.redpoll.node.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.memory.Allocations;
 import io.redpoll.testing.Seed;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -62,5 +63,15 @@ class LatencyHistogramTest {
                     told >= expected && told - expected <= expected / 100,
                     "round " + round + ", p" + percent + ": " + told + " for " + expected);
         }
+    }
+
+    @Test
+    void rarelyUsedHistogramsAreSmall() {
+        long bytes = Allocations.bytesOf(() -> {
+            for (int i = 0; i < 400; i++) {
+                new LatencyHistogram().add(1000, 1);
+            }
+        });
+        assertTrue(bytes < 1 << 20, bytes + " bytes");
     }
 }
