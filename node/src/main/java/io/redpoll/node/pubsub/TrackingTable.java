@@ -96,15 +96,16 @@ final class TrackingTable {
 
     /// Removes all keys. The returned task frees their memory; it may run later, on any thread.
     Runnable clear() {
-        var detached = new long[PARTS][];
+        var detached = new Heads[PARTS];
         for (int i = 0; i < PARTS; i++) {
             detached[i] = parts[i].detach();
         }
         return () -> {
             for (var heads : detached) {
-                for (long head : heads) {
-                    freeChain(head);
+                for (int head = 0; head < heads.length; head++) {
+                    freeChain(heads.get(head));
                 }
+                freeHeads(heads);
             }
         };
     }
@@ -127,7 +128,7 @@ final class TrackingTable {
         return items.get();
     }
 
-    /// The off-heap memory of the keys, including those that [#clear()] has not freed yet.
+    /// The off-heap memory of the table, including keys that [#clear()] has not freed yet.
     long bytes() {
         return blockBytes.get();
     }
@@ -145,9 +146,25 @@ final class TrackingTable {
     }
 
     private void free(long entry) {
-        blockBytes.addAndGet(-bytesOf(entry));
+        free(entry, bytesOf(entry));
+    }
+
+    private void free(long block, long bytes) {
+        blockBytes.addAndGet(-bytes);
         synchronized (memoryLock) {
-            Objects.requireNonNull(memory).free(entry, bytesOf(entry));
+            Objects.requireNonNull(memory).free(block, bytes);
+        }
+    }
+
+    private Heads allocateHeads(int length) {
+        long address = allocate(8L * length);
+        Memory.fill(address, 8L * length, (byte) 0);
+        return new Heads(address, length);
+    }
+
+    private void freeHeads(Heads heads) {
+        if (heads.length > 0) {
+            free(heads.address, 8L * heads.length);
         }
     }
 
@@ -177,9 +194,23 @@ final class TrackingTable {
                 && Memory.equal(keyOf(entry), key.address(), keptBytes(key.length()));
     }
 
+    /// An off-heap array with the first entry of each chain.
+    private record Heads(long address, int length) {
+        /// An empty part takes no memory.
+        static final Heads NONE = new Heads(0, 0);
+
+        long get(int head) {
+            return Memory.getLong(address + 8L * head);
+        }
+
+        void set(int head, long entry) {
+            Memory.putLong(address + 8L * head, entry);
+        }
+    }
+
     /// A part of the table, guarded by its own monitor.
     private final class Part {
-        private long[] heads = new long[HEADS_MIN];
+        private Heads heads = Heads.NONE;
         private int count;
         private int sessionCount;
 
@@ -188,9 +219,12 @@ final class TrackingTable {
         }
 
         synchronized void add(Slice key, long session) {
+            if (count == 0) {
+                heads = allocateHeads(HEADS_MIN);
+            }
             int head = headOf(key.hash());
             long before = 0;
-            for (long entry = heads[head]; entry != 0; entry = Memory.getLong(entry)) {
+            for (long entry = heads.get(head); entry != 0; entry = Memory.getLong(entry)) {
                 if (isOf(entry, key)) {
                     addTo(entry, before, head, session);
                     return;
@@ -202,14 +236,14 @@ final class TrackingTable {
                 head = headOf(key.hash());
             }
             long entry = allocate(bytes(1, key.length()));
-            Memory.putLong(entry, heads[head]);
+            Memory.putLong(entry, heads.get(head));
             Memory.putLong(entry + HASH, key.hash());
             Memory.putInt(entry + KEY_LENGTH, key.length());
             Memory.putInt(entry + COUNT, 1);
             Memory.putInt(entry + CAPACITY, 1);
             Memory.putLong(entry + IDS, session);
             Memory.copy(key.address(), keyOf(entry), keptBytes(key.length()));
-            heads[head] = entry;
+            heads.set(head, entry);
             count++;
             keys.incrementAndGet();
             countSessions(1);
@@ -228,7 +262,7 @@ final class TrackingTable {
                 if (sessions == Memory.getInt(entry + CAPACITY)) {
                     target = widened(entry, sessions * 2);
                     if (before == 0) {
-                        heads[head] = target;
+                        heads.set(head, target);
                     } else {
                         Memory.putLong(before, target);
                     }
@@ -269,17 +303,18 @@ final class TrackingTable {
 
         private void grow() {
             var old = heads;
-            heads = new long[old.length * 2];
-            for (long first : old) {
-                long entry = first;
+            heads = allocateHeads(old.length * 2);
+            for (int i = 0; i < old.length; i++) {
+                long entry = old.get(i);
                 while (entry != 0) {
                     long next = Memory.getLong(entry);
                     int head = headOf(Memory.getLong(entry + HASH));
-                    Memory.putLong(entry, heads[head]);
-                    heads[head] = entry;
+                    Memory.putLong(entry, heads.get(head));
+                    heads.set(head, entry);
                     entry = next;
                 }
             }
+            freeHeads(old);
         }
 
         synchronized boolean remove(Slice key, Ids into) {
@@ -288,11 +323,11 @@ final class TrackingTable {
             }
             int head = headOf(key.hash());
             long before = 0;
-            for (long entry = heads[head]; entry != 0; entry = Memory.getLong(entry)) {
+            for (long entry = heads.get(head); entry != 0; entry = Memory.getLong(entry)) {
                 if (isOf(entry, key)) {
                     long next = Memory.getLong(entry);
                     if (before == 0) {
-                        heads[head] = next;
+                        heads.set(head, next);
                     } else {
                         Memory.putLong(before, next);
                     }
@@ -309,11 +344,11 @@ final class TrackingTable {
                 return false;
             }
             int head = ThreadLocalRandom.current().nextInt(heads.length);
-            while (heads[head] == 0) {
+            while (heads.get(head) == 0) {
                 head = (head + 1) & (heads.length - 1);
             }
-            long entry = heads[head];
-            heads[head] = Memory.getLong(entry);
+            long entry = heads.get(head);
+            heads.set(head, Memory.getLong(entry));
             int length = Memory.getInt(entry + KEY_LENGTH);
             var key = new byte[keptBytes(length)];
             Memory.copy(keyOf(entry), key, 0, key.length);
@@ -327,16 +362,20 @@ final class TrackingTable {
             into.add(entry + IDS, sessions);
             free(entry);
             count--;
+            if (count == 0) {
+                freeHeads(heads);
+                heads = Heads.NONE;
+            }
             keys.decrementAndGet();
             countSessions(-sessions);
         }
 
         /// Removes the chains and returns them; the caller frees them.
-        synchronized long[] detach() {
+        synchronized Heads detach() {
             var old = heads;
             keys.addAndGet(-count);
             countSessions(-sessionCount);
-            heads = new long[HEADS_MIN];
+            heads = Heads.NONE;
             count = 0;
             return old;
         }

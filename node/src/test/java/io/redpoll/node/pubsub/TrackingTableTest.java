@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.memory.Allocations;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Seed;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -102,5 +104,17 @@ class TrackingTableTest {
         assertTrue(table.remove(slice("k"), ids));
         assertTrue(taken().contains(99_999L));
         assertEquals(before, SLAB.usedExactly());
+    }
+
+    @Test
+    void keysTakeNoHeap() {
+        var keys = IntStream.range(0, 50_000).mapToObj(i -> slice("key" + i)).toList();
+        Runnable fill = () -> keys.forEach(key -> table.add(key, 1));
+        fill.run(); // the allocator and the memory checker grow only the first time
+        table.clear().run();
+        long bytes = Allocations.bytesOf(fill);
+        table.clear().run();
+        assertTrue(bytes < 400_000, bytes + " bytes");
+        assertEquals(0, table.bytes());
     }
 }
