@@ -63,8 +63,14 @@ public record MonitoringConfig(
     }
 
     private static final class Percentiles implements ValueType<List<Double>> {
+        /// INFO computes and prints each percentile for each command.
+        private static final int COUNT_MAX = 100;
+
         @Override
         public List<Double> parse(List<String> words) throws ConfigException {
+            if (words.size() > COUNT_MAX) {
+                throw new ConfigException("latency-tracking-info-percentiles takes " + COUNT_MAX + " values at most");
+            }
             var found = new ArrayList<Double>();
             for (var word : words) {
                 if (!word.isEmpty()) {

@@ -19,6 +19,7 @@ import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
@@ -26,6 +27,9 @@ import java.util.function.IntPredicate;
 public final class ClusterScanCommands implements Family {
     /// The maximum number of keys in one DEL that FLUSHSLOT journals.
     private static final int KEYS_IN_A_DEL = 1000;
+
+    /// A DEL gets no more keys once their names have this size, because they are copied to the heap.
+    private static final int BYTES_IN_A_DEL = 256 << 10;
 
     private static final int STEPS_TO_DELETE = 5;
     private static final int ANY_SLOT = -1;
@@ -159,8 +163,7 @@ public final class ClusterScanCommands implements Family {
         var keys = call.keys();
         call.expect(STEPS_TO_DELETE * keys.countInSlot(slot));
         var copy = new NativeBytes();
-        var names = new ArrayList<byte[]>();
-        while (keys.keysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> names.add(key.toBytes())) > 0) {
+        for (var names = nextNames(call, slot); !names.isEmpty(); names = nextNames(call, slot)) {
             var record = call.journalAs(1 + names.size());
             record.bulk(JournalKeywords.DEL);
             for (var name : names) {
@@ -168,8 +171,19 @@ public final class ClusterScanCommands implements Family {
                 record.bulk(key);
                 keys.delete(key);
             }
-            names.clear();
         }
         call.reply().ok();
+    }
+
+    private static List<byte[]> nextNames(Call call, int slot) {
+        var names = new ArrayList<byte[]>();
+        var bytes = new int[1];
+        call.keys().keysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> {
+            if (bytes[0] < BYTES_IN_A_DEL) {
+                names.add(key.toBytes());
+                bytes[0] += key.length();
+            }
+        });
+        return names;
     }
 }

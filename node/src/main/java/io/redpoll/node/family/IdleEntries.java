@@ -5,6 +5,7 @@ import io.redpoll.node.store.StreamGroup;
 import io.redpoll.node.store.StreamGroups;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -12,8 +13,11 @@ import java.util.PriorityQueue;
 
 /// Pending entries that were delivered long ago, for XREADGROUP with CLAIM.
 final class IdleEntries {
+    /// The approximate heap memory of an entry.
+    private static final int ENTRY_BYTES = 72;
+
     /// The most entries that one call claims from a group. It limits the heap that the call needs.
-    static final int ENTRIES_MAX = 100_000;
+    static final int ENTRIES_MAX = (int) Math.min(100_000, HeapBudget.COMMANDS.bytesMax() / 16 / ENTRY_BYTES);
 
     /// A pending entry before it is claimed.
     ///

@@ -5,8 +5,10 @@ import static io.redpoll.node.command.CommandException.OUT_OF_RANGE;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.bytes.Slice;
+import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 
 /// Creates many keys (DEBUG POPULATE). They are set by an internal client, so they are journalled and replicated,
 /// unlike in Redis.
@@ -32,15 +34,19 @@ final class Populate {
             throw OUT_OF_RANGE;
         }
         call.expect(count);
-        try (var client = new InternalClient(dispatch)) {
-            populate(client, call.session().db(), count, prefix, size);
+        call.session().requireRoom(2 * size); // the value, and the request that contains it
+        try (var client = new InternalClient(dispatch);
+                var arena = Arena.ofConfined()) {
+            var padded = new Slice().point(arena.allocate(size).address(), (int) size);
+            populate(client, call.session().db(), count, prefix, padded);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
         }
         call.reply().ok();
     }
 
-    private static void populate(InternalClient client, int database, long count, String prefix, long size)
+    /// @param padded zeroed memory of the size of a value; empty if no size is given
+    private static void populate(InternalClient client, int database, long count, String prefix, Slice padded)
             throws InterruptedException {
         var text = client.text();
         for (long i = 0; i < count; i++) {
@@ -48,7 +54,12 @@ final class Populate {
             text.array(4);
             text.bulk(SET);
             text.bulk((prefix + ":" + i).getBytes(StandardCharsets.UTF_8));
-            text.bulk(size == 0 ? value : Arrays.copyOf(value, (int) size));
+            if (padded.isEmpty()) {
+                text.bulk(value);
+            } else {
+                Memory.copy(value, 0, padded.address(), Math.min(value.length, padded.length()));
+                text.bulk(padded);
+            }
             text.bulk(NX);
             if (text.size() > TEXT_BYTES) {
                 client.run(database);

@@ -23,6 +23,9 @@ public final class Hashes {
     private static final int TIMED = Encoding.kind(Type.HASH, Encoding.TIMED_TABLE);
     private static final int DRAWS_MAX = 128;
 
+    /// The most fields that [#randomMember()] collects in the heap.
+    private static final int LIVING_MAX = 32_768;
+
     /// Receives fields of a hash, one after another; the slices are valid during the call only.
     @FunctionalInterface
     public interface FieldVisitor {
@@ -59,6 +62,9 @@ public final class Hashes {
 
     /// The records of the fields that have not expired; null unless [#randomMember()] needed them.
     private long @Nullable [] living;
+
+    /// Whether there are too many such fields to collect.
+    private boolean hasManyLiving;
 
     private int changes;
 
@@ -122,6 +128,7 @@ public final class Hashes {
         hides = false;
         isRead = false;
         living = null;
+        hasManyLiving = false;
         if (found == 0) {
             return false;
         }
@@ -221,9 +228,9 @@ public final class Hashes {
     }
 
     /// A random field that has not expired. If most fields have expired, collects the remaining ones once and picks
-    /// from them.
+    /// from them, unless there are so many that further draws find one soon.
     private long randomMember() {
-        for (int draw = 0; draw < DRAWS_MAX && living == null; draw++) {
+        for (int draw = 0; living == null && (draw < DRAWS_MAX || hasManyLiving); draw++) {
             long member = members.random();
             if (!FieldTimes.isDue(member, access.nowMs())) {
                 return member;
@@ -231,7 +238,12 @@ public final class Hashes {
         }
         var records = living;
         if (records == null) {
-            records = new long[count()];
+            int count = count();
+            if (count > LIVING_MAX) {
+                hasManyLiving = true;
+                return randomMember();
+            }
+            records = new long[count];
             var all = elements();
             for (int i = 0; i < records.length && all.next(); i++) {
                 records[i] = all.member();

@@ -135,4 +135,19 @@ class ClusterScanCommandsTest {
                     """);
         }
     }
+
+    @Test
+    void flushslotDeletesLongNamesInSeveralBatches() throws IOException {
+        try (var node = cluster();
+                var peer = new RespClient(node.port())) {
+            for (int i = 0; i < 20; i++) {
+                assertEquals("+OK", peer.ask("SET {one}" + i + "k".repeat(50_000) + " v"));
+            }
+            assertEquals(
+                    "+OK",
+                    peer.ask("CLUSTER FLUSHSLOT "
+                            + peer.ask("CLUSTER KEYSLOT one").substring(1)));
+            assertEquals(":0", peer.ask("DBSIZE"));
+        }
+    }
 }

@@ -106,4 +106,13 @@ class LatencyCommandsTest {
                 < $Latency events are not recorded.…
                 """);
     }
+
+    @Test
+    void numberOfPercentilesIsLimited() throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port())) {
+            var reply = client.ask("CONFIG SET latency-tracking-info-percentiles \"" + "1 ".repeat(100) + "1\"");
+            assertTrue(reply.contains("100 values at most"), reply);
+        }
+    }
 }
