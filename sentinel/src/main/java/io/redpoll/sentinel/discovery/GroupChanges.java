@@ -4,7 +4,6 @@ import io.grpc.StatusRuntimeException;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.GroupRequest;
-import io.redpoll.proto.rpc.Merge;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
@@ -35,7 +34,9 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         requireReachableFrom(leader.self().member());
         group.move(() -> {
             var masters = ownMasters();
-            group.commitIn(leader.peers(), masters);
+            for (var entry : masters) {
+                group.commitIn(leader.peers(), entry.toBuilder());
+            }
             group.startOutside(self.get().getId(), leader.peers());
             try {
                 enter(leader.peers());
@@ -62,12 +63,8 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         }
     }
 
-    private ControlEntry.Builder ownMasters() {
-        var state = group.state().snapshot();
-        return ControlEntry.newBuilder()
-                .setMerge(Merge.newBuilder()
-                        .addAllMonitored(state.getMonitoredList())
-                        .addAllSettings(state.getSettingsList()));
+    private List<ControlEntry> ownMasters() {
+        return group.state().mergeEntries();
     }
 
     /// Retries, because the group accepts one sentinel at a time.
@@ -131,9 +128,15 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         group.move(() -> found(ownMasters()));
     }
 
-    private void found(ControlEntry.Builder masters) throws IOException {
+    private void found(List<ControlEntry> masters) throws IOException {
         group.startAlone(self.get().getId());
-        group.commit(masters);
+        for (var entry : masters) {
+            var outcome = group.commit(entry.toBuilder());
+            if (!outcome.getAccepted()) {
+                events.warn(entry.getMerge().getMonitoredCount() + " masters are no longer monitored: "
+                        + outcome.getReason());
+            }
+        }
         join();
     }
 
@@ -172,7 +175,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         if (running.size() < members.size()) {
             removeAllExcept(running, members);
         }
-        group.catchUp();
+        group.catchUpForClient();
         removeFormerEntries();
     }
 

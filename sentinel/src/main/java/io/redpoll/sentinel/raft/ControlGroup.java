@@ -7,6 +7,7 @@ import io.redpoll.proto.file.PrivateFiles;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
+import io.redpoll.proto.rpc.Unmonitor;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.UnknownChangeException;
 import java.io.IOException;
@@ -253,7 +254,7 @@ public final class ControlGroup implements AutoCloseable {
         return running;
     }
 
-    private RaftServer.Division division() throws IOException {
+    RaftServer.Division division() throws IOException {
         return instance().server.getDivision(RaftInstance.GROUP);
     }
 
@@ -422,6 +423,7 @@ public final class ControlGroup implements AutoCloseable {
     public void moved(Peer member) {
         var running = instance;
         if (running != null) {
+            running.transport.forgetMovesIfMany(this::peers);
             running.transport.moved(member);
         }
     }
@@ -522,7 +524,17 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if the group did not answer, or if this sentinel is still behind
     public void catchUp() throws IOException {
-        commit(GroupClient.noChange(), index -> {
+        catchUpWith(GroupClient.noChange());
+    }
+
+    /// Like [#catchUp()], but counts against the rate limit of clients instead of that of failovers and leases.
+    public void catchUpForClient() throws IOException {
+        catchUpWith(
+                ControlEntry.newBuilder().setUnmonitor(Unmonitor.getDefaultInstance())); // no master has an empty name
+    }
+
+    private void catchUpWith(ControlEntry.Builder noChange) throws IOException {
+        commit(noChange, index -> {
             awaitApplied(index);
             if (!isApplied(index)) {
                 throw new IOException("this sentinel has not got the group's log yet");
@@ -531,9 +543,14 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Commits a change in a group of which this sentinel is not a member.
+    ///
+    /// @throws IOException if the group did not answer, or has refused the change
     public void commitIn(List<Peer> others, ControlEntry.Builder entry) throws IOException {
         try (var client = new GroupClient(new RaftTransport(channels, timing.electionMsMax))) {
-            client.submit(others, entry);
+            var outcome = parse(client.submit(others, entry).getMessage());
+            if (!outcome.getAccepted()) {
+                throw new IOException(outcome.getReason());
+            }
         }
     }
 

@@ -8,8 +8,10 @@ import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.UnknownChangeException;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Level;
@@ -55,6 +57,10 @@ final class ControlMachine extends BaseStateMachine {
     /// @param leave ends this sentinel's membership; must not block
     ControlMachine(Runnable leave) {
         this.leave = leave;
+    }
+
+    ControlState state() {
+        return state;
     }
 
     void listen(StateListener listener) {
@@ -111,7 +117,21 @@ final class ControlMachine extends BaseStateMachine {
         if (!isOutdated) {
             updateLastAppliedTermIndex(log.getTerm(), log.getIndex());
         }
-        return CompletableFuture.completedFuture(Message.valueOf(ByteString.copyFrom(outcome.toByteArray())));
+        return CompletableFuture.completedFuture(reply(outcome));
+    }
+
+    /// Ratis keeps each reply for a minute, in case the request is repeated. So a reply has no copy of its map. If the
+    /// heap runs short meanwhile, the reply gets the current map instead.
+    private Message reply(ControlOutcome outcome) {
+        if (!outcome.hasMap()) {
+            return Message.valueOf(ByteString.copyFrom(outcome.toByteArray()));
+        }
+        var map = new SoftReference<>(outcome.getMap());
+        var withoutMap = outcome.toBuilder().clearMap().build();
+        return () -> {
+            var whole = withoutMap.toBuilder().setMap(Objects.requireNonNullElse(map.get(), state.map()));
+            return ByteString.copyFrom(whole.build().toByteArray());
+        };
     }
 
     /// Raft's own entries must not count as applied, either. Otherwise a snapshot would claim to include the skipped
@@ -164,7 +184,6 @@ final class ControlMachine extends BaseStateMachine {
         if (applied.outcome().getAccepted()) {
             tell(before, state, entry, isNew);
         }
-        // Ratis keeps each reply for a minute, so only those have the map that need it.
         return entry.hasProposal()
                 ? applied.outcome().toBuilder().setMap(state.map()).build()
                 : applied.outcome();

@@ -81,7 +81,7 @@ final class RaftInstance implements AutoCloseable {
                 .build();
         start(server, directory);
         machine.started(server.getDivision(GROUP).getRaftLog().getNextIndex());
-        var own = new RaftService(server);
+        var own = new RaftService(server, machine::state);
         transport.deliverOwnTo(own);
         service = peerServer.offer(own);
         started.complete(null);
@@ -118,7 +118,8 @@ final class RaftInstance implements AutoCloseable {
         // Otherwise Ratis would stop its server, but not the process, after the process was suspended for a minute.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(36_500, TimeUnit.DAYS));
         // The state is a few kilobytes and changes a few times a day.
-        RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("1MB"));
+        // On the heap, a segment of small entries takes ten times its size.
+        RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("256KB"));
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("64KB"));
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("1MB"));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);

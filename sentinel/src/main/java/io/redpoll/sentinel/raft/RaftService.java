@@ -6,6 +6,8 @@ import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.rpc.RaftGrpc;
 import io.redpoll.proto.rpc.RaftReply;
 import io.redpoll.proto.rpc.RaftRequest;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Optional;
@@ -13,10 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.RaftClientReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.SetConfigurationRequestProto;
@@ -26,7 +28,6 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
-import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
@@ -37,10 +38,14 @@ import org.apache.ratis.util.IOUtils;
 
 /// Passes the requests that a [RaftTransport] sends to this member's Ratis server.
 final class RaftService extends RaftGrpc.RaftImplBase {
-    private final RaftServer server;
+    private static final int CONFIGURATION_BYTES_MAX = 64 << 10;
 
-    RaftService(RaftServer server) {
+    private final RaftServer server;
+    private final EntryAdmission admission;
+
+    RaftService(RaftServer server, Supplier<ControlState> state) {
         this.server = server;
+        this.admission = new EntryAdmission(server, state);
     }
 
     /// When machines swap their addresses, a request for one member may reach another one. Ratis itself would answer
@@ -104,41 +109,44 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                         request.getStartElection().toByteArray()));
             case SUBMIT -> {
                 var entry = RaftClientRequestProto.parseFrom(request.getSubmit().toByteArray());
-                yield await(server.submitClientRequestAsync(ClientProtoUtils.toRaftClientRequest(entry)), timeoutMs);
+                var asked = ClientProtoUtils.toRaftClientRequest(entry);
+                yield ClientProtoUtils.toRaftClientReplyProto(
+                        admission.submit(asked, () -> await(server.submitClientRequestAsync(asked), timeoutMs)));
             }
             case SET_CONFIGURATION -> {
+                if (request.getSetConfiguration().size() > CONFIGURATION_BYTES_MAX) {
+                    throw new IOException("the list of members is too long");
+                }
                 var members = SetConfigurationRequestProto.parseFrom(
                         request.getSetConfiguration().toByteArray());
-                yield changeMembers(ClientProtoUtils.toSetConfigurationRequest(members), timeoutMs);
+                if (members.getPeersCount() > StateLimits.SENTINELS_MAX || members.getListenersCount() > 0) {
+                    throw new IOException("a group has at most " + StateLimits.SENTINELS_MAX + " sentinels");
+                }
+                yield ClientProtoUtils.toRaftClientReplyProto(
+                        changeMembers(ClientProtoUtils.toSetConfigurationRequest(members), timeoutMs));
             }
             case TRANSFER_LEADERSHIP -> {
                 var transfer = TransferLeadershipRequestProto.parseFrom(
                         request.getTransferLeadership().toByteArray());
-                yield await(
-                        server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer)),
-                        timeoutMs);
+                var reply = server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer));
+                yield ClientProtoUtils.toRaftClientReplyProto(await(reply, timeoutMs));
             }
             case REQUEST_NOT_SET -> throw new IOException("the request is empty");
         };
     }
 
     /// While another change is in progress, the caller is told to ask again.
-    private RaftClientReplyProto changeMembers(SetConfigurationRequest request, long timeoutMs) throws IOException {
+    private RaftClientReply changeMembers(SetConfigurationRequest request, long timeoutMs) throws IOException {
         try {
             return await(server.setConfigurationAsync(request), timeoutMs);
         } catch (ReconfigurationInProgressException busy) {
-            var self = server.getDivision(RaftInstance.GROUP).getMemberId();
-            return ClientProtoUtils.toRaftClientReplyProto(RaftClientReply.newBuilder()
-                    .setRequest(request)
-                    .setException(new LeaderNotReadyException(self))
-                    .build());
+            return admission.askAgain(request);
         }
     }
 
-    private static RaftClientReplyProto await(CompletableFuture<RaftClientReply> reply, long timeoutMs)
-            throws IOException {
+    private static RaftClientReply await(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {
         try {
-            return ClientProtoUtils.toRaftClientReplyProto(reply.get(timeoutMs, TimeUnit.MILLISECONDS));
+            return reply.get(timeoutMs, TimeUnit.MILLISECONDS);
         } catch (ExecutionException failed) {
             throw IOUtils.toIOException(failed);
         } catch (TimeoutException slow) {

@@ -14,11 +14,13 @@ import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -51,6 +53,8 @@ final class RaftTransport implements RaftServerRpc {
     /// The pause after a follower was not reachable. Ratis alone would try to connect 20 times a second.
     private static final long UNREACHABLE_PAUSE_MS = 150;
 
+    static final int MOVES_MAX = 256;
+
     private final Function<Member, Channel> channels;
     private final int serverMsMax;
     private final Map<String, Member> stored = new ConcurrentHashMap<>();
@@ -78,6 +82,13 @@ final class RaftTransport implements RaftServerRpc {
     /// Records the present address of a member.
     void moved(Peer peer) {
         moved.put(peer.id(), peer.member());
+    }
+
+    /// Keeps only the addresses of the members if there are many, because a caller may announce any id.
+    void forgetMovesIfMany(Supplier<List<Peer>> members) {
+        if (moved.size() >= MOVES_MAX) {
+            moved.keySet().retainAll(members.get().stream().map(Peer::id).toList());
+        }
     }
 
     /// The member with its present address.

@@ -91,6 +91,11 @@ public final class ControlState {
                 .anyMatch(own -> masters.stream().anyMatch(other -> StateMerge.isSame(own, other)));
     }
 
+    /// The entries that add the monitored masters and the settings to another state.
+    public List<ControlEntry> mergeEntries() {
+        return new StateMerge(snapshot).entries();
+    }
+
     public List<SentinelEntry> sentinels() {
         return map().getSentinelsList();
     }

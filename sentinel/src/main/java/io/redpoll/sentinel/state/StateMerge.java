@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.state;
 
+import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.Merge;
 import io.redpoll.proto.rpc.Monitored;
@@ -7,8 +8,10 @@ import io.redpoll.proto.rpc.NamedSettings;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.ShardEntry;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.List;
 import java.util.TreeMap;
 
 /// Adds the masters and settings of another group to a state. Merging the same ones again changes nothing.
@@ -16,6 +19,9 @@ import java.util.TreeMap;
 /// If both groups monitor the same master, the state keeps the entry that knows more. Strict mode comes first, so that
 /// a new sentinel, which has not heard of the voters, never replaces them.
 record StateMerge(ControlSnapshot own) {
+    /// An entry of this size takes no further master, so that a leader with a small heap admits it.
+    private static final int ENTRY_BYTES = 32 << 10;
+
     private static final Comparator<Monitored> BY_KNOWLEDGE = Comparator.comparing(
             Monitored::getShard,
             Comparator.<ShardEntry, Boolean>comparing(shard -> shard.getStrictReplicas() > 0)
@@ -23,6 +29,28 @@ record StateMerge(ControlSnapshot own) {
                     .thenComparingLong(ShardEntry::getEpoch)
                     .thenComparingLong(ShardEntry::getVotersVersion)
                     .thenComparingInt(ShardEntry::getReplicasCount));
+
+    /// The own masters and settings as entries. A master is in the same entry as its settings.
+    List<ControlEntry> entries() {
+        var byName = new TreeMap<String, Merge.Builder>();
+        for (var master : own.getMonitoredList()) {
+            byName.put(master.getShard().getName(), Merge.newBuilder().addMonitored(master));
+        }
+        for (var named : own.getSettingsList()) {
+            byName.computeIfAbsent(named.getName(), _ -> Merge.newBuilder()).addSettings(named);
+        }
+        var entries = new ArrayList<ControlEntry>();
+        var entry = ControlEntry.newBuilder().setMerge(Merge.getDefaultInstance());
+        for (var part : byName.values()) {
+            if (entry.getMerge().getSerializedSize() >= ENTRY_BYTES) {
+                entries.add(entry.build());
+                entry.clear();
+            }
+            entry.mergeMerge(part.build());
+        }
+        entries.add(entry.build());
+        return entries;
+    }
 
     ControlSnapshot with(Merge other) {
         var masters = new TreeMap<String, Monitored>();

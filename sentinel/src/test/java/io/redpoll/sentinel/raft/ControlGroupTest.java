@@ -48,6 +48,23 @@ class ControlGroupTest {
         }
     }
 
+    @Test
+    void addressesOfStrangersAreForgotten() {
+        var transport = new RaftTransport(
+                _ -> {
+                    throw new AssertionError();
+                },
+                1);
+        var elsewhere = new Member("elsewhere", 1);
+        var member = new Peer("0", SELF);
+        for (int i = 0; i <= RaftTransport.MOVES_MAX; i++) {
+            transport.forgetMovesIfMany(() -> List.of(member));
+            transport.moved(new Peer(Integer.toString(i), elsewhere));
+        }
+        assertEquals(elsewhere, transport.present(member).member());
+        assertEquals(SELF, transport.present(new Peer("1", SELF)).member());
+    }
+
     /// The reply to an earlier attempt was lost, or another sentinel was accepted at the same time.
     @Test
     void changeOfMembersThatAreOutdatedIsRefused() throws Exception {
@@ -179,7 +196,8 @@ class ControlGroupTest {
             var group = member.group;
             group.propose(joining("first"));
             assertThrows(IOException.class, () -> Files.write(directory.resolve("other"), new byte[2 << 20]));
-            assertThrows(IOException.class, () -> group.propose(joining("x".repeat(200_000))));
+            var large = ControlEntry.newBuilder().setPart("x".repeat(200_000));
+            assertThrows(IOException.class, () -> group.propose(large));
             assertFalse(group.isRemoved());
             assertEquals(1, group.state().sentinels().size());
 
@@ -188,6 +206,19 @@ class ControlGroupTest {
                 group.propose(joining("second"));
                 return group.state().sentinels().getFirst().getId().equals("second");
             });
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void entryThatIsLargerThanASegmentSurvivesARestart() throws Exception {
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            var large = ControlEntry.newBuilder().setPart("x".repeat(400_000));
+            assertTrue(member.group.propose(large).getAccepted());
+            assertFalse(member.group.propose(large.setPart("x".repeat(600_000))).getAccepted());
+        }
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            assertTrue(member.group.propose(joining("a")).getAccepted());
         }
     }
 

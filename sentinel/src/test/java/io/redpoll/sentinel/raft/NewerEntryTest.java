@@ -12,6 +12,10 @@ import io.redpoll.testing.Ports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +47,20 @@ class NewerEntryTest {
                             + " Update all sentinels first",
                     refusal.getReason());
             try (var client = new GroupClient(new RaftTransport(member::channel, 1_000))) {
-                var sending = new FutureTask<>(() -> client.submit(List.of(SELF.founder()), entry));
+                client.submit(List.of(SELF.founder()), entry);
+                assertTrue(group.propose(join).getAccepted(), "the leader keeps such an entry out of the log");
+
+                // A newer leader would let it in.
+                var server = group.division().getRaftServer();
+                var request = RaftClientRequest.newBuilder()
+                        .setClientId(ClientId.randomId())
+                        .setServerId(server.getId())
+                        .setGroupId(RaftInstance.GROUP)
+                        .setMessage(Message.valueOf(
+                                ByteString.copyFrom(entry.build().toByteArray())))
+                        .setType(RaftClientRequest.writeRequestType())
+                        .build();
+                var sending = new FutureTask<>(() -> server.submitClientRequest(request));
                 Thread.startVirtualThread(sending); // there may be no reply
                 Await.until("it has left the group", () -> !group.leads());
             }

@@ -1,0 +1,137 @@
+package io.redpoll.sentinel.raft;
+
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.ControlOutcome;
+import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
+import io.redpoll.sentinel.state.UnknownChangeException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/// Decides which entries enter the log. An entry in the log reaches every member and survives restarts, so a harmful
+/// one must be refused before. Safe for any thread.
+final class EntryAdmission {
+    private static final StateLimits LIMITS = StateLimits.PROCESS;
+
+    /// Leaves room for the header that Ratis adds.
+    private static final int ENTRY_BYTES_MAX =
+            Math.min(LIMITS.messageBytesMax(), RaftInstance.ENTRY_SIZE_MAX.getSizeInt() - 1024);
+
+    /// After this time, the sender is told to ask again.
+    private static final long LOCK_WAIT_MS_MAX = 5_000;
+
+    private final RaftServer server;
+    private final Supplier<ControlState> state;
+    private final EntryRate changes = new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM);
+
+    /// Separate, so that the commands of clients cannot delay failovers and leases.
+    private final EntryRate failovers = new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM);
+
+    /// Held from the check of an entry that adds data until it is applied, so that the next check sees its effect.
+    private final ReentrantLock growing = new ReentrantLock(true);
+
+    private enum Kind {
+        ADDS_DATA,
+        OTHER_CHANGE,
+        FAILOVER
+    }
+
+    /// Passes the request to Ratis, and waits for the reply.
+    @FunctionalInterface
+    interface Commit {
+        RaftClientReply run() throws IOException;
+    }
+
+    EntryAdmission(RaftServer server, Supplier<ControlState> state) {
+        this.server = server;
+        this.state = state;
+    }
+
+    /// Commits the entry of a request if it is admitted.
+    RaftClientReply submit(RaftClientRequest request, Commit commit) throws IOException {
+        if (!request.is(RaftClientRequestProto.TypeCase.WRITE) || request.getMessage() == null) {
+            return refusal(request, "not an entry");
+        }
+        int bytes = request.getMessage().size();
+        if (bytes > ENTRY_BYTES_MAX) {
+            return refusal(request, "the change is larger than " + ENTRY_BYTES_MAX + " bytes");
+        }
+        Kind kind;
+        try {
+            kind = kindOf(request);
+        } catch (UnknownChangeException newer) {
+            return refusal(request, newer.getMessage() + ". Update all sentinels first");
+        }
+        var role = server.getDivision(RaftInstance.GROUP).getInfo();
+        if (!role.isLeader()) {
+            return commit.run(); // Ratis refuses it, and names the leader
+        }
+        if (!role.isLeaderReady() || !(kind == Kind.FAILOVER ? failovers : changes).tryAdd(bytes)) {
+            return askAgain(request);
+        }
+        return kind == Kind.ADDS_DATA ? commitWithinLimits(request, commit) : commit.run();
+    }
+
+    /// Parses one entry at a time and does not keep it, because it may be much larger than its bytes.
+    private synchronized Kind kindOf(RaftClientRequest request) throws IOException {
+        var entry = parse(request);
+        ControlState.requireKnown(entry);
+        if (StateLimits.addsData(entry)) {
+            return Kind.ADDS_DATA;
+        }
+        boolean isOfClient = entry.hasProposal() || entry.hasUnmonitor() || entry.hasUnlearn();
+        return isOfClient ? Kind.OTHER_CHANGE : Kind.FAILOVER;
+    }
+
+    private static ControlEntry parse(RaftClientRequest request) throws IOException {
+        return ControlEntry.parseFrom(request.getMessage().getContent().asReadOnlyByteBuffer());
+    }
+
+    private RaftClientReply commitWithinLimits(RaftClientRequest request, Commit commit) throws IOException {
+        try {
+            if (!growing.tryLock(LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
+                return askAgain(request);
+            }
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("this sentinel is shutting down");
+        }
+        try {
+            var reason = LIMITS.refusal(state.get(), parse(request));
+            return reason.isPresent() ? refusal(request, reason.get()) : commit.run();
+        } finally {
+            growing.unlock();
+        }
+    }
+
+    /// Looks like a refusal by the state machine, which every version understands.
+    private RaftClientReply refusal(RaftClientRequest request, String reason) {
+        var outcome = ControlOutcome.newBuilder().setReason(reason);
+        outcome.setMap(state.get().map());
+        return RaftClientReply.newBuilder()
+                .setRequest(request)
+                .setSuccess()
+                .setMessage(Message.valueOf(ByteString.copyFrom(outcome.build().toByteArray())))
+                .build();
+    }
+
+    /// The reply that makes a [GroupClient] repeat its request after a pause.
+    RaftClientReply askAgain(RaftClientRequest request) throws IOException {
+        var self = server.getDivision(RaftInstance.GROUP).getMemberId();
+        return RaftClientReply.newBuilder()
+                .setRequest(request)
+                .setException(new LeaderNotReadyException(self))
+                .build();
+    }
+}

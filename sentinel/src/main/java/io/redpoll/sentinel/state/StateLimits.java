@@ -1,0 +1,155 @@
+package io.redpoll.sentinel.state;
+
+import com.google.protobuf.Message;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.rpc.ChangeUsers;
+import io.redpoll.proto.rpc.ClusterUsers;
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.ControlSnapshot;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/// Limits the growth of the state. The leader checks an entry before it enters the log. Applying an entry checks no
+/// limit, so sentinels with other versions or heaps still get the same state. A state that exceeds a limit may change
+/// as long as it does not grow.
+///
+/// @param heapBytes the heap for monitoring nodes, from which the other limits are derived
+public record StateLimits(long heapBytes) {
+    /// The commands of a sentinel need little of their share.
+    public static final StateLimits PROCESS = new StateLimits(HeapBudget.COMMANDS.bytesMax());
+
+    /// For names, hosts and ids.
+    public static final int TEXT_LENGTH_MAX = 512;
+
+    public static final int PASSWORD_LENGTH_MAX = 4 << 10;
+    public static final int SENTINELS_MAX = 64;
+
+    private static final int PORT_MAX = 65_535;
+
+    /// The connections to a node of the cluster. Other nodes have more connections, and count twice.
+    private static final int NODE_BYTES = 48 << 10;
+
+    /// The state must fit into one gRPC message.
+    private static final int SERIALIZED_BYTES_MAX = 3 << 20;
+
+    /// The most heap that one byte of a message takes after parsing.
+    private static final int PARSED_BYTES_PER_BYTE = 64;
+
+    public int nodesMax() {
+        return (int) (heapBytes / NODE_BYTES);
+    }
+
+    /// Leaves half of the room to replicas.
+    int mastersMax() {
+        return nodesMax() / 4;
+    }
+
+    /// The size of the largest message that is safe to parse.
+    public int messageBytesMax() {
+        return (int) Math.min(SERIALIZED_BYTES_MAX, heapBytes / PARSED_BYTES_PER_BYTE);
+    }
+
+    /// Whether an entry brings data into the state. The others only rearrange its nodes and slots.
+    public static boolean addsData(ControlEntry entry) {
+        var proposal = entry.getProposal();
+        return switch (entry.getChangeCase()) {
+            case MONITOR, CONFIGURE, LEARN, MERGE, LOCATE, JOIN, ADMIT -> true;
+            case PROPOSAL -> proposal.hasCreate() || proposal.hasMeet() || proposal.hasAdopt() || proposal.hasUsers();
+            case APPOINT, MARK, UNMONITOR, UNLEARN, PART, INSTALLED, STRICT, KEEP, CANCEL_REMOVAL -> false;
+            case CHANGE_NOT_SET -> false;
+        };
+    }
+
+    /// Why an entry that [adds data][#addsData] must not enter the log; empty if it may.
+    public Optional<String> refusal(ControlState state, ControlEntry entry) {
+        return invalidField(entry).or(() -> excess(state, state.apply(entry).state(), entry));
+    }
+
+    /// Describes a text that is too long or a port that is out of range; empty if there is none.
+    public static Optional<String> invalidField(Message message) {
+        if (message instanceof ChangeUsers || message instanceof ClusterUsers) {
+            return Optional.empty(); // the rules of a user may be long
+        }
+        for (var field : message.getAllFields().entrySet()) {
+            for (var value : values(field.getValue())) {
+                var reason = invalidValue(field.getKey().getName(), value);
+                if (reason.isPresent()) {
+                    return reason;
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static List<?> values(Object field) {
+        return field instanceof List<?> all ? all : List.of(field);
+    }
+
+    private static Optional<String> invalidValue(String name, Object value) {
+        int lengthMax = switch (name) {
+            case "auth_pass" -> PASSWORD_LENGTH_MAX;
+            case "seed" -> TEXT_LENGTH_MAX + ":65535".length();
+            default -> TEXT_LENGTH_MAX;
+        };
+        if (value instanceof String text && text.length() > lengthMax) {
+            return Optional.of("the " + name + " is longer than " + lengthMax + " characters");
+        }
+        // The bus port is only shown to clients, and may be the port plus 10,000.
+        boolean isPort = name.equals("port") || name.equals("peer_port");
+        if (isPort && value instanceof Integer port && (port < 0 || port > PORT_MAX)) {
+            return Optional.of("Invalid port number");
+        }
+        return value instanceof Message inner ? invalidField(inner) : Optional.empty();
+    }
+
+    private Optional<String> excess(ControlState before, ControlState after, ControlEntry entry) {
+        var growth = new Growth(before.snapshot(), after.snapshot());
+        if (growth.exceeds(SENTINELS_MAX, state -> state.getMap().getSentinelsCount())) {
+            return Optional.of("a group has at most " + SENTINELS_MAX + " sentinels");
+        }
+        if (growth.exceeds(SERIALIZED_BYTES_MAX, ControlSnapshot::getSerializedSize)) {
+            return Optional.of("the state of the sentinels would exceed " + SERIALIZED_BYTES_MAX + " bytes");
+        }
+        boolean isCommand = entry.hasMonitor() && !entry.getMonitor().getFromFile();
+        if (isCommand && growth.exceeds(mastersMax(), ControlSnapshot::getMonitoredCount)) {
+            return heapTooSmall("more than " + mastersMax() + " masters");
+        }
+        if (growth.exceeds(nodesMax(), StateLimits::nodes)) {
+            return heapTooSmall("more nodes");
+        }
+        return growth.exceeds(heapBytes / 6, StateLimits::bytesOf) ? heapTooSmall("more data") : Optional.empty();
+    }
+
+    private static Optional<String> heapTooSmall(String purpose) {
+        return Optional.of("the heap of the sentinels is too small for " + purpose);
+    }
+
+    private record Growth(ControlSnapshot before, ControlSnapshot after) {
+        boolean exceeds(long limit, ToLongFunction<ControlSnapshot> measure) {
+            long size = measure.applyAsLong(after);
+            return size > limit && size > measure.applyAsLong(before);
+        }
+    }
+
+    private static long nodes(ControlSnapshot state) {
+        long nodes = state.getMap().getNodesCount();
+        for (var master : state.getMonitoredList()) {
+            nodes += 2L * Math.max(master.getNodesCount(), 1 + master.getShard().getReplicasCount());
+        }
+        return nodes;
+    }
+
+    /// Estimates the heap that a message or one of its values takes.
+    private static long bytesOf(Object value) {
+        if (!(value instanceof Message message)) {
+            return value instanceof String text ? 48 + 2L * text.length() : 0;
+        }
+        long bytes = 24 + 8L * message.getDescriptorForType().getFields().size();
+        bytes += (long) PARSED_BYTES_PER_BYTE * message.getUnknownFields().getSerializedSize();
+        for (var field : message.getAllFields().values()) {
+            bytes += values(field).stream().mapToLong(StateLimits::bytesOf).sum();
+        }
+        return bytes;
+    }
+}

@@ -1,0 +1,122 @@
+package io.redpoll.sentinel.state;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.proto.rpc.Configure;
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.CreateCluster;
+import io.redpoll.proto.rpc.Learn;
+import io.redpoll.proto.rpc.Locate;
+import io.redpoll.proto.rpc.Merge;
+import io.redpoll.proto.rpc.Monitor;
+import io.redpoll.proto.rpc.Monitored;
+import io.redpoll.proto.rpc.NewShard;
+import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.Proposal;
+import io.redpoll.proto.rpc.SentinelEntry;
+import io.redpoll.proto.rpc.Settings;
+import io.redpoll.proto.rpc.ShardEntry;
+import java.util.Optional;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+
+class StateLimitsTest {
+    private static final StateLimits SMALL = new StateLimits(1 << 20);
+
+    private ControlState state = ControlState.empty();
+
+    @Test
+    void mastersLeaveRoomForALimitedNumberOfReplicas() {
+        assertEquals(SMALL.mastersMax(), fill(StateLimitsTest::monitor));
+        assertEquals(
+                5,
+                fill(i -> ControlEntry.newBuilder()
+                        .setLearn(Learn.newBuilder().setShard("m0").setNode(node(i)))));
+    }
+
+    @Test
+    void mergedMastersAreLimited() {
+        fill(i -> {
+            var master = Monitored.newBuilder().setShard(ShardEntry.newBuilder().setName("m" + i));
+            return ControlEntry.newBuilder().setMerge(Merge.newBuilder().addMonitored(master));
+        });
+    }
+
+    @Test
+    void settingsAreLimited() {
+        var settings = Settings.newBuilder().setAuthPass("x".repeat(4_000));
+        fill(i -> ControlEntry.newBuilder()
+                .setConfigure(Configure.newBuilder().setName("m" + i).setSettings(settings)));
+    }
+
+    @Test
+    void sentinelsAreLimited() {
+        int count = fill(i -> ControlEntry.newBuilder()
+                .setJoin(SentinelEntry.newBuilder().setId("s" + i).setPort(i)));
+        assertEquals(StateLimits.SENTINELS_MAX, count);
+    }
+
+    @Test
+    void thousandNodesFitTheDefaultHeapAndMayMoveWithASmallerOne() {
+        var create = CreateCluster.newBuilder();
+        for (int i = 0; i < 1_000; i++) {
+            create.addShards(NewShard.newBuilder().setMaster(node(i)));
+        }
+        var entry = ControlEntry.newBuilder()
+                .setProposal(Proposal.newBuilder().setCreate(create))
+                .build();
+        assertTrue(SMALL.refusal(state, entry).isPresent());
+        assertEquals(Optional.empty(), new StateLimits(140 << 20).refusal(state, entry));
+
+        var move = ControlEntry.newBuilder().setLocate(Locate.newBuilder().setNode(node(0).setHost("other")));
+        assertEquals(Optional.empty(), SMALL.refusal(state.apply(entry).state(), move.build()));
+    }
+
+    @Test
+    void largeStateIsMergedInSmallEntries() {
+        var settings = Settings.newBuilder().setAuthPass("x".repeat(4_000));
+        for (int i = 0; i < 50; i++) {
+            var configure = Configure.newBuilder().setName("m" + i).setSettings(settings);
+            state = state.apply(monitor(i).build()).state();
+            state = state.apply(
+                            ControlEntry.newBuilder().setConfigure(configure).build())
+                    .state();
+        }
+        var copy = ControlState.empty();
+        for (var entry : state.mergeEntries()) {
+            assertTrue(entry.getSerializedSize() < 64 << 10);
+            copy = copy.apply(entry).state();
+        }
+        assertEquals(state.snapshot(), copy.snapshot());
+    }
+
+    /// Applies entries until one is refused, and returns their number.
+    private int fill(IntFunction<ControlEntry.Builder> entries) {
+        for (int i = 0; i < 100; i++) {
+            var entry = entries.apply(i).build();
+            assertTrue(StateLimits.addsData(entry));
+            if (SMALL.refusal(state, entry).isPresent()) {
+                return i;
+            }
+            state = state.apply(entry).state();
+        }
+        throw new AssertionError("no entry was refused");
+    }
+
+    private static ControlEntry.Builder monitor(int number) {
+        return ControlEntry.newBuilder()
+                .setMonitor(Monitor.newBuilder()
+                        .setName("m" + number)
+                        .setHost("master")
+                        .setPort(1));
+    }
+
+    private static NodeEntry.Builder node(int number) {
+        return NodeEntry.newBuilder()
+                .setId("%040x".formatted(number))
+                .setHost("node" + number)
+                .setPort(1)
+                .setPeerPort(1);
+    }
+}
