@@ -24,6 +24,7 @@ import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.rebalance.AutoRebalance;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -99,6 +100,7 @@ public final class ControlPlane implements AutoCloseable {
         this.events = events;
         channels = new RpcChannels(this::entry, logins, tls);
         group = new ControlGroup(directory.resolve("raft"), self, server, this::channelTo, timing);
+        channels.keepChannelsOf(group::state, StateLimits.PROCESS.nodesMax());
         watchers = new MapWatchers(id, () -> group.leader().isPresent());
         group.listen(watchers);
         group.listen(new SwitchMaster(id, events));

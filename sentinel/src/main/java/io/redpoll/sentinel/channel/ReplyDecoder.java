@@ -10,7 +10,8 @@ import java.util.List;
 /// Splits the data from a node into replies: the content of a bulk string, or a line with its type character. Arrays
 /// are not expected.
 final class ReplyDecoder extends ByteToMessageDecoder {
-    private static final int BYTES_MAX = 1 << 20;
+    /// Enough for the INFO of a master with hundreds of replicas. The last INFO of each node is kept.
+    private static final int BYTES_MAX = 64 << 10;
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> replies) {

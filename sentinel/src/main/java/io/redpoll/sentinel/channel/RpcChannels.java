@@ -34,13 +34,19 @@ import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.SlotBalanceGrpc;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
+import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Directives;
 import io.redpoll.sentinel.state.Shard;
+import io.redpoll.sentinel.state.StateLimits;
 import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -64,6 +70,18 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private static final int REPORT_MS_MAX = 1_000;
     private static final int GRANT_MS_MAX = 5_000;
 
+    /// The limit for a node's replies that have no map. A client can make a sentinel monitor any server.
+    private static final int REPLY_BYTES_MAX = 16 << 10;
+
+    /// How many requests of one node for a lease, and how many for a hand-over, may be in progress.
+    private static final int NODE_REQUESTS_MAX = 8;
+
+    /// How many channels to addresses outside the state may stay open even if the state is full.
+    private static final int SPARE_CHANNELS_MIN = 64;
+
+    /// Replaces an address that gRPC refuses, so that its calls fail as for any unknown host (RFC 6761).
+    private static final String INVALID_HOST = "address.invalid";
+
     private static final Class<? extends Channel> SOCKET =
             Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class;
 
@@ -80,9 +98,11 @@ public final class RpcChannels implements Probes, AutoCloseable {
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
             .option(ChannelOption.TCP_NODELAY, true);
 
-    private record Open(PeerLogin login, ManagedChannel channel) {}
+    private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
 
     private final Map<String, Open> byAddress = new ConcurrentHashMap<>();
+    private volatile Supplier<ControlState> states = ControlState::empty;
+    private volatile int channelsMax = Integer.MAX_VALUE;
     private volatile @Nullable Leases leases;
     private volatile @Nullable Function<HandOverRequest, HandOverReply> handOver;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -97,6 +117,14 @@ public final class RpcChannels implements Probes, AutoCloseable {
         if (Epoll.isAvailable()) {
             toClientSide.option(EpollChannelOption.TCP_USER_TIMEOUT, ACKNOWLEDGEMENT_MS_MAX);
         }
+    }
+
+    /// Sets the state whose nodes and sentinels always keep their channels.
+    ///
+    /// @param nodesMax from about this many channels on, other channels are closed
+    public void keepChannelsOf(Supplier<ControlState> current, int nodesMax) {
+        states = current;
+        channelsMax = nodesMax + SPARE_CHANNELS_MIN;
     }
 
     /// Sets who decides on the write leases of masters.
@@ -119,12 +147,14 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// The shard service of a node of this shard, with a time limit for each call.
     public ShardGrpc.ShardBlockingStub node(Shard shard, NodeEntry node, int deadlineMs) {
         return ShardGrpc.newBlockingStub(to(node, logins.at(shard)))
+                .withMaxInboundMessageSize(REPLY_BYTES_MAX)
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
     /// Like [#node], for a node of the cluster that may be in no shard yet.
     public ShardGrpc.ShardBlockingStub clusterNode(NodeEntry node, int deadlineMs) {
         return ShardGrpc.newBlockingStub(to(node, logins.atCluster()))
+                .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
@@ -147,14 +177,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     .withDescription("this sentinel is shutting down")
                     .asRuntimeException();
         }
-        ManagedChannel channel;
-        try {
-            channel = open(host, port, logins.atSentinels());
-        } catch (IllegalArgumentException noHost) {
-            throw Status.UNAVAILABLE.withCause(noHost).asRuntimeException();
-        }
+        var channel = open(host, port, logins.atSentinels());
         try {
             return PeersGrpc.newBlockingStub(channel)
+                    .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
                     .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS)
                     .group(request);
         } finally {
@@ -173,18 +199,22 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     @Override
     public Probe status(NodeEntry node, Supplier<Shard> shard, Probe.Listener<StatusReply> listener) {
+        var handOvers = new Semaphore(NODE_REQUESTS_MAX);
+        var grants = new Semaphore(NODE_REQUESTS_MAX);
         return new RpcProbe<>(
                 () -> to(node, logins.at(shard.get())),
-                (channel, replies) ->
-                        ShardGrpc.newStub(channel).withExecutor(this::onLoop).watch(replies),
+                (channel, replies) -> ShardGrpc.newStub(channel)
+                        .withMaxInboundMessageSize(REPLY_BYTES_MAX)
+                        .withExecutor(this::onLoop)
+                        .watch(replies),
                 () -> statusRequest(shard.get(), node),
                 new Probe.Listener<StatusReply>() {
                     @Override
                     public void answered(StatusReply reply) {
                         if (reply.getAsksForHandOver()) {
-                            threads.execute(() -> handOver(shard.get(), node));
+                            runOrDrop(handOvers, () -> handOver(shard.get(), node));
                         } else if (reply.hasAsksForLease()) {
-                            threads.execute(() -> grantLease(shard.get(), node, reply.getAsksForLease()));
+                            runOrDrop(grants, () -> grantLease(shard.get(), node, reply.getAsksForLease()));
                         } else {
                             listener.answered(withAdvice(reply, shard.get()));
                         }
@@ -200,6 +230,18 @@ public final class RpcChannels implements Probes, AutoCloseable {
                         listener.broke(refused);
                     }
                 });
+    }
+
+    private void runOrDrop(Semaphore permits, Runnable request) {
+        if (permits.tryAcquire()) {
+            threads.execute(() -> {
+                try {
+                    request.run();
+                } finally {
+                    permits.release();
+                }
+            });
+        }
     }
 
     private StatusRequest statusRequest(Shard shard, NodeEntry node) {
@@ -300,24 +342,64 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// If the login has changed, the former channel completes its calls and closes.
     private ManagedChannel to(String host, int port, PeerLogin login) {
+        var address = address(host, port);
+        if (!byAddress.containsKey(address)) {
+            closeUnusedIfMany();
+        }
         var channel = byAddress
-                .compute(host + ":" + port, (_, open) -> {
+                .compute(address, (_, open) -> {
                     if (open != null
                             && open.login().user().equals(login.user())
                             && open.login().password().equals(login.password())) {
-                        return open;
+                        return new Open(login, open.channel(), System.nanoTime());
                     }
                     if (open != null) {
                         open.channel().shutdown();
                     }
-                    return new Open(login, open(host, port, login));
+                    return new Open(login, open(host, port, login), System.nanoTime());
                 })
                 .channel();
         retryNow(channel);
         return channel;
     }
 
+    private static String address(String host, int port) {
+        return checked(host) + ":" + port;
+    }
+
+    private static String checked(String host) {
+        return host.length() > StateLimits.TEXT_LENGTH_MAX ? INVALID_HOST : host;
+    }
+
+    /// Closes the least recently used channels to addresses outside the state. They first complete their calls.
+    private void closeUnusedIfMany() {
+        if (byAddress.size() < channelsMax) {
+            return;
+        }
+        var unused = new HashMap<>(byAddress);
+        var state = states.get();
+        for (var shard : state.shards()) {
+            shard.nodes().forEach(node -> unused.remove(address(node.getHost(), node.getPeerPort())));
+        }
+        state.sentinels().forEach(other -> unused.remove(address(other.getHost(), other.getPort())));
+        var oldestFirst = new ArrayList<>(unused.entrySet());
+        oldestFirst.sort(Map.Entry.comparingByValue(Comparator.comparingLong(Open::usedAtNs)));
+        for (var entry : oldestFirst.subList(0, Math.max(0, unused.size() - SPARE_CHANNELS_MIN) / 2)) {
+            if (byAddress.remove(entry.getKey(), entry.getValue())) {
+                entry.getValue().channel().shutdown();
+            }
+        }
+    }
+
     private ManagedChannel open(String host, int port, PeerLogin login) {
+        try {
+            return build(checked(host), port, login);
+        } catch (IllegalArgumentException | IndexOutOfBoundsException invalid) {
+            return build(INVALID_HOST, 1, login);
+        }
+    }
+
+    private ManagedChannel build(String host, int port, PeerLogin login) {
         var channel = peers.as(login)
                 .to(host, port)
                 .executor(threads)

@@ -17,6 +17,7 @@ import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,9 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
         var reply = ReleaseReply.newBuilder();
         if (start == null) {
             reply.setRefusal("this sentinel belongs to a node, or is starting");
+        } else if (request.getGroupCount() > StateLimits.SENTINELS_MAX
+                || StateLimits.invalidField(request).isPresent()) {
+            reply.setRefusal("the request has too many addresses, or an invalid one");
         } else if (isInUse() && !isRemoved(request)) {
             reply.setRefusal("this sentinel watches masters already");
         } else {

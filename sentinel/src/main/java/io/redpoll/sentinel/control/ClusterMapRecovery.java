@@ -10,14 +10,16 @@ import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Gatherers;
 
 /// Restores the cluster map from the nodes, after all sentinels have lost their disks.
 ///
@@ -27,6 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class ClusterMapRecovery {
     private static final int ANSWER_MS_MAX = 1_000;
     private static final long RETRY_MS = 1_000;
+    private static final int REQUESTS_MAX = 16;
 
     private final ControlGroup group;
     private final RpcChannels channels;
@@ -46,6 +49,10 @@ final class ClusterMapRecovery {
 
     void offered(Object connection, ClusterMap map) {
         if (!isNeeded()) {
+            return;
+        }
+        if (map.getNodesCount() > StateLimits.PROCESS.nodesMax()) {
+            warn("the heap of this sentinel is too small for so many nodes");
             return;
         }
         offering.add(connection);
@@ -121,16 +128,11 @@ final class ClusterMapRecovery {
     }
 
     private List<ClusterMap> mapsOf(List<NodeEntry> nodes) {
-        var answers = nodes.stream()
-                .map(node -> {
-                    var answer = new CompletableFuture<Optional<ClusterMap>>();
-                    Thread.ofVirtual().start(() -> answer.complete(mapOf(node)));
-                    return answer;
-                })
-                .toList();
-        return answers.stream()
-                .map(CompletableFuture::join)
+        var distinct = new HashMap<ClusterMap, ClusterMap>(); // most nodes have the same map
+        return nodes.stream()
+                .gather(Gatherers.mapConcurrent(REQUESTS_MAX, this::mapOf))
                 .flatMap(Optional::stream)
+                .map(map -> distinct.computeIfAbsent(map, _ -> map))
                 .toList();
     }
 

@@ -26,7 +26,10 @@ import io.redpoll.sentinel.failover.ShardSupervisors;
 import io.redpoll.sentinel.raft.ControlGroup;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -35,6 +38,9 @@ import java.util.function.Supplier;
 /// The service of every sentinel for nodes and tools. Calls run in virtual threads and may block.
 public final class ControlService extends ControlGrpc.ControlImplBase {
     private static final int HAND_OVER_MS_MAX = 15_000;
+
+    /// The announced node is kept for each call.
+    private static final int NODE_BYTES_MAX = 2 << 10;
     /// The part of the caller's deadline that is reserved for the reply.
     private static final int ANSWER_MS = 200;
 
@@ -52,6 +58,9 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private final Supplier<AdviceReply> advice;
     private final UnknownNodes unknown;
     private final ClusterMapRecovery adoption;
+
+    /// The last announcement of each node whose address a thread is updating, by id.
+    private final Map<String, NodeEntry> locating = new ConcurrentHashMap<>();
 
     /// Hand-overs of shards hold the read lock, and [#resign()] holds the write lock.
     private final ReentrantReadWriteLock leadership = new ReentrantReadWriteLock();
@@ -87,6 +96,10 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         return new StreamObserver<>() {
             @Override
             public void onNext(Announcement announcement) {
+                if (announcement.getNode().getSerializedSize() > NODE_BYTES_MAX) {
+                    watcher.announced(announcement); // the node still needs the map
+                    return;
+                }
                 unknown.announced(watcher, announcement.getNode());
                 watcher.announced(announcement);
                 if (announcement.hasMap()) {
@@ -121,9 +134,21 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     private void locateSoon(NodeEntry announced) {
-        if (hasMoved(announced)) {
-            Thread.ofVirtual().start(() -> locate(announced));
+        if (hasMoved(announced) && locating.put(announced.getId(), announced) == null) {
+            Thread.ofVirtual().start(() -> locateUntilCurrent(announced.getId()));
         }
+    }
+
+    private void locateUntilCurrent(String id) {
+        NodeEntry last;
+        do {
+            last = Objects.requireNonNull(locating.get(id));
+            try {
+                locate(last);
+            } catch (RuntimeException failure) {
+                events.note("Cannot update the address of node " + id + ": " + failure);
+            }
+        } while (!locating.remove(id, last));
     }
 
     /// Updates the map if a known node announces another address. Nodes are identified by their ids. Tries again while
@@ -132,11 +157,13 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         boolean isFirst = true;
         while (hasMoved(announced) && (isFirst || unknown.announced().contains(announced))) {
             try {
-                group.propose(ControlEntry.newBuilder()
+                var outcome = group.propose(ControlEntry.newBuilder()
                         .setLocate(Locate.newBuilder()
                                 .setNode(announced.toBuilder().setFailing(false))));
-                events.note(
-                        "node " + announced.getId() + " is now at " + announced.getHost() + ":" + announced.getPort());
+                var result = outcome.getAccepted()
+                        ? " is now at " + announced.getHost() + ":" + announced.getPort()
+                        : " keeps its former address: " + outcome.getReason();
+                events.note("node " + announced.getId() + result);
                 return;
             } catch (IOException noAgreement) {
                 if (isFirst) {

@@ -10,6 +10,7 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.MapUpdate;
 import io.redpoll.sentinel.raft.StateListener;
 import io.redpoll.sentinel.state.ControlState;
+import java.lang.ref.SoftReference;
 import java.util.Deque;
 import java.util.Map;
 import java.util.Set;
@@ -19,6 +20,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Sends the changes of the cluster map to all connected nodes, and heartbeats while nothing changes. Safe for use by
@@ -43,7 +45,9 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     private final String id;
     private final BooleanSupplier hasLeader;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
-    private final Deque<Version> recent = new ConcurrentLinkedDeque<>();
+
+    /// Versions usually share most of their data, but need not. If the heap runs short, a node gets the whole map.
+    private final Deque<SoftReference<Version>> recent = new ConcurrentLinkedDeque<>();
 
     /// Released by each change of the map.
     private final Semaphore news = new Semaphore(0);
@@ -69,7 +73,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
             var next = new Version(former.serial + 1, after.map());
             newest = next;
             former.updates.clear();
-            recent.addFirst(next);
+            recent.addFirst(new SoftReference<>(next));
             if (next.serial > RECENT_VERSIONS) {
                 recent.removeLast();
             }
@@ -197,6 +201,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                 }
                 isAnnounced = true;
                 known = recent.stream()
+                        .flatMap(version -> Stream.ofNullable(version.get()))
                         .filter(version -> version.isKnownTo(announcement))
                         .findFirst()
                         .orElse(null);

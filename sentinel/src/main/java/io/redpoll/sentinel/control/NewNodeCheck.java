@@ -7,10 +7,12 @@ import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.sentinel.channel.RpcChannels;
+import io.redpoll.sentinel.state.StateLimits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 
 /// Checks whether a node may join the cluster, in particular whether it is empty. The state machine cannot ask a
 /// node whether it has data, because it has no access to the network, so this is done before the proposal.
@@ -19,6 +21,9 @@ final class NewNodeCheck {
     private static final int ANSWER_MS_MAX = 15_000;
 
     private final RpcChannels channels;
+
+    /// One permit for each node that is being asked, which takes a thread and a connection.
+    private final Semaphore requests = new Semaphore(StateLimits.PROCESS.nodesMax());
 
     NewNodeCheck(RpcChannels channels) {
         this.channels = channels;
@@ -31,7 +36,14 @@ final class NewNodeCheck {
             nodes.add(shard.getMaster());
             nodes.addAll(shard.getReplicasList());
         }
-        return inspect(nodes);
+        if (!requests.tryAcquire(nodes.size())) {
+            return Optional.of("the heap of the sentinels is too small for so many nodes");
+        }
+        try {
+            return inspect(nodes);
+        } finally {
+            requests.release(nodes.size());
+        }
     }
 
     /// Why an empty node cannot join; empty if it can.
@@ -46,6 +58,7 @@ final class NewNodeCheck {
             Thread.ofVirtual().start(() -> answer.complete(inspect(node)));
             answers.add(answer);
         }
+        answers.forEach(CompletableFuture::join); // no request may outlive its permit
         return answers.stream()
                 .map(CompletableFuture::join)
                 .flatMap(Optional::stream)

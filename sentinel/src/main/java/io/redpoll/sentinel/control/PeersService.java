@@ -2,6 +2,7 @@ package io.redpoll.sentinel.control;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.GroupPeer;
@@ -19,18 +20,22 @@ import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.discovery.GroupView;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Peer;
+import io.redpoll.sentinel.state.StateLimits;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /// The service for other sentinels. It also works while this sentinel has not found its group yet.
 public final class PeersService extends PeersGrpc.PeersImplBase {
     private static final int CALL_BACK_MS_MAX = 2_000;
+    private static final int CALL_BACKS_MAX = 16;
 
     private final String id;
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Supplier<OpinionsReply> opinions;
     private final Supplier<List<NodeEntry>> newNodes;
+    private final Semaphore callBacks = new Semaphore(CALL_BACKS_MAX);
 
     /// @param newNodes returns the nodes that are connected to this sentinel and are not in the cluster map
     public PeersService(
@@ -61,12 +66,17 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
     }
 
     private String callBack(GroupPeer caller) {
+        if (!callBacks.tryAcquire()) {
+            return "too many sentinels are joining at once";
+        }
         try {
             var reply = channels.askForGroup(
                     caller.getHost(), caller.getPort(), GroupRequest.getDefaultInstance(), CALL_BACK_MS_MAX);
             return reply.getSelf().getId().equals(caller.getId()) ? "" : "another sentinel answers there";
         } catch (StatusRuntimeException unanswered) {
             return PeerErrors.reason(unanswered);
+        } finally {
+            callBacks.release();
         }
     }
 
@@ -80,7 +90,9 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
             replies.onError(starting());
             return;
         }
-        group.moved(Peer.of(request.getSelf()));
+        if (StateLimits.invalidField(request).isEmpty()) {
+            group.moved(Peer.of(request.getSelf()));
+        }
         replies.onNext(
                 LocationReply.newBuilder().setSelf(group.selfAsPeer().toWire()).build());
         replies.onCompleted();
@@ -97,7 +109,10 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
         return new StreamObserver<>() {
             @Override
             public void onNext(OpinionsRequest request) {
-                replies.onNext(opinions.get());
+                // A sentinel reads each reply before it asks again.
+                if (((ServerCallStreamObserver<OpinionsReply>) replies).isReady()) {
+                    replies.onNext(opinions.get());
+                }
             }
 
             @Override

@@ -42,6 +42,7 @@ public final class SwitchMaster implements StateListener {
                 lastTold.clear();
                 replaced(before, after, isNews);
             }
+            case UNMONITOR -> lastTold.remove(entry.getUnmonitor().getName());
             case MERGE -> replaced(before, after, isNews);
             case LEARN -> {
                 if (entry.getLearn().getReplacesSeed()) {

@@ -24,6 +24,11 @@ public final class FailoverCounts {
         failovers.computeIfAbsent(shard, added -> new LongAdder()).increment();
     }
 
+    void forget(String shard) {
+        lastMs.remove(shard);
+        failovers.remove(shard);
+    }
+
     void handedOver(boolean isDone) {
         (isDone ? handOvers : failedHandOvers).increment();
     }

@@ -29,14 +29,18 @@ import java.util.regex.Pattern;
 /// have lost their state and there was a failover after their configuration was written.
 final class ReplicaDiscovery {
     private static final int ANSWER_MS_MAX = 1_000;
-    private static final Pattern REPLICA = Pattern.compile("(?m)^slave\\d+:ip=([^,]+),port=(\\d+)");
-    private static final Pattern MASTER = Pattern.compile("(?m)^master_host:(\\S+)\\s+master_port:(\\d+)");
+    private static final int REPLICAS_MAX = 256;
+    private static final int WARNINGS_MAX = 4096;
+    private static final Pattern REPLICA = Pattern.compile("(?m)^slave\\d+:ip=([^,]{1,255}),port=(\\d{1,5})");
+    private static final Pattern MASTER = Pattern.compile("(?m)^master_host:(\\S+)\\s+master_port:(\\d{1,5})");
 
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Health health;
     private final Events events;
-    private final Set<String> told = ConcurrentHashMap.newKeySet();
+
+    /// The hash codes of the warnings that were logged.
+    private final Set<Integer> warnings = ConcurrentHashMap.newKeySet();
 
     ReplicaDiscovery(ControlGroup group, RpcChannels channels, Health health, Events events) {
         this.group = group;
@@ -59,7 +63,7 @@ final class ReplicaDiscovery {
             meetMaster(shard);
             return;
         }
-        infoRefusal(shard).filter(told::add).ifPresent(text -> events.note(shard.name() + ": " + text));
+        infoRefusal(shard).filter(this::isNewWarning).ifPresent(text -> events.note(shard.name() + ": " + text));
         for (var address : listedReplicas(shard)) {
             boolean known = shard.nodes().stream()
                     .anyMatch(node -> node.getHost().equals(address.getHost())
@@ -69,6 +73,13 @@ final class ReplicaDiscovery {
                 meetReplica(shard, address);
             }
         }
+    }
+
+    private boolean isNewWarning(String text) {
+        if (warnings.size() >= WARNINGS_MAX) {
+            warnings.clear();
+        }
+        return warnings.add(text.hashCode());
     }
 
     private void meetMaster(Shard shard) throws IOException {
@@ -98,7 +109,7 @@ final class ReplicaDiscovery {
         }
         var status = status(shard, address.get()).filter(ReplicaDiscovery::isLastLeader);
         if (status.isEmpty()) {
-            if (told.add(shard.name())) {
+            if (isNewWarning(shard.name())) {
                 events.note(text + ", and the master that it names does not answer or does not lead");
             }
             return;
@@ -116,7 +127,9 @@ final class ReplicaDiscovery {
         try {
             return Optional.of(channels.node(shard, address, ANSWER_MS_MAX).status(StatusRequest.getDefaultInstance()));
         } catch (StatusRuntimeException unanswered) {
-            refusal(address, unanswered).filter(told::add).ifPresent(text -> events.note(shard.name() + ": " + text));
+            refusal(address, unanswered)
+                    .filter(this::isNewWarning)
+                    .ifPresent(text -> events.note(shard.name() + ": " + text));
             return Optional.empty();
         }
     }
@@ -174,6 +187,7 @@ final class ReplicaDiscovery {
     private List<NodeEntry> listedReplicas(Shard shard) {
         return REPLICA.matcher(health.info(shard.master()))
                 .results()
+                .limit(REPLICAS_MAX)
                 .map(replica -> at(replica.group(1), Integer.parseInt(replica.group(2))))
                 .toList();
     }
@@ -211,6 +225,10 @@ final class ReplicaDiscovery {
         boolean isNew = shard.node(node.getId()).isEmpty();
         var outcome = group.propose(ControlEntry.newBuilder()
                 .setLearn(Learn.newBuilder().setShard(shard.name()).setNode(node)));
+        if (!outcome.getAccepted() && isNewWarning(shard.name() + outcome.getReason())) {
+            events.warn(shard.name() + ": cannot monitor " + node.getHost() + ":" + node.getPort() + ": "
+                    + outcome.getReason());
+        }
         if (outcome.getAccepted() && isNew) {
             Optional.of(group.state())
                     .flatMap(state -> state.shard(shard.name()))

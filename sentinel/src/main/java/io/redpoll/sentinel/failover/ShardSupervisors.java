@@ -79,6 +79,7 @@ public final class ShardSupervisors {
         group.listen((before, after, entry) -> {
             changedAtNs = clock.nowNs();
             if (entry.hasUnmonitor()) {
+                counts.forget(entry.getUnmonitor().getName());
                 before.shard(entry.getUnmonitor().getName())
                         .ifPresent(
                                 shard -> Thread.ofVirtual().name("end of lease").start(() -> endLease(shard)));
