@@ -7,6 +7,7 @@ import io.redpoll.node.config.ConfigLines;
 import io.redpoll.node.config.SentinelDirectives;
 import io.redpoll.node.config.Setting;
 import io.redpoll.node.config.Settings;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.sentinel.state.ControlState;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -24,6 +25,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 /// CONFIG, the scripts, and `sentinel rename-command`. Safe for any thread.
 public final class LocalSettings {
     private static final String LOGLEVEL = "loglevel";
+
+    /// The limit for scripts and renamed commands together. They stay when their master is removed.
+    private static final long LINES_BYTES_MAX = HeapBudget.SCRIPTS.bytesMax() / 4;
 
     private static final Settings ALL = new Settings();
     private static final Setting<Boolean> RESOLVE_HOSTNAMES = ALL.yesNo("resolve-hostnames", false);
@@ -117,25 +121,64 @@ public final class LocalSettings {
     }
 
     /// Takes a renamed command from the configuration.
-    ///
-    /// @return all renamed commands of the master
-    SortedMap<String, String> addRenamed(String master, String command, String newName) {
+    void addRenamed(String master, String command, String newName) {
         var names = renamed.computeIfAbsent(master, _ -> new ConcurrentSkipListMap<>());
         if (command.equalsIgnoreCase(newName)) {
             names.remove(command.toUpperCase(Locale.ROOT));
         } else {
             names.put(command.toUpperCase(Locale.ROOT), newName);
         }
-        return names;
+        if (names.isEmpty()) {
+            renamed.remove(master);
+        }
     }
 
-    /// Renames a command; its own name undoes that. The next rewrite of the file stores it.
-    public synchronized void rename(String master, String command, String newName) {
-        file.setLines(
-                List.of("sentinel", "rename-command", master),
-                addRenamed(master, command, newName).entrySet().stream()
-                        .map(entry -> List.of(entry.getKey(), entry.getValue()))
-                        .toList());
+    /// Sets scripts that have passed [#checkScript], and renames commands. The next rewrite of the file stores them.
+    ///
+    /// @param paths an empty path removes a script
+    /// @param newNames a command's own name undoes its renaming
+    /// @throws ConfigException if there is no room; nothing is changed then
+    public synchronized void setForMaster(String master, Map<Script, String> paths, Map<String, String> newNames)
+            throws ConfigException {
+        long addedBytes = renamedBytes(master, newNames);
+        for (var path : paths.values()) {
+            addedBytes += path.isEmpty() ? 0 : lineBytes(master, path);
+        }
+        if (addedBytes > 0 && usedBytes() + addedBytes > LINES_BYTES_MAX) {
+            throw new ConfigException("this sentinel has too many scripts and renamed commands");
+        }
+        paths.forEach((kind, path) -> setScript(master, kind, path));
+        if (!newNames.isEmpty()) {
+            newNames.forEach((command, newName) -> addRenamed(master, command, newName));
+            file.setLines(
+                    List.of("sentinel", "rename-command", master),
+                    renamed.getOrDefault(master, Collections.emptySortedMap()).entrySet().stream()
+                            .map(entry -> List.of(entry.getKey(), entry.getValue()))
+                            .toList());
+        }
+    }
+
+    private long usedBytes() {
+        long bytes = 0;
+        for (var names : renamed.entrySet()) {
+            bytes += renamedBytes(names.getKey(), names.getValue());
+        }
+        for (var script : scripts.entrySet()) {
+            bytes += lineBytes(script.getKey().master(), script.getValue());
+        }
+        return bytes;
+    }
+
+    private static long renamedBytes(String master, Map<String, String> newNames) {
+        return newNames.entrySet().stream()
+                .filter(name -> !name.getKey().equalsIgnoreCase(name.getValue()))
+                .mapToLong(name -> lineBytes(master, name.getKey() + name.getValue()))
+                .sum();
+    }
+
+    /// Estimates the heap for a line of the file, in which a character may take four.
+    private static long lineBytes(String master, String values) {
+        return 256 + 4L * (master.length() + values.length());
     }
 
     /// The path of a master's script, as it was configured. The scripts of `*` apply to masters that have none.
@@ -174,8 +217,7 @@ public final class LocalSettings {
         throw new ConfigException(kind.notExecutable());
     }
 
-    /// Sets a script that has passed [#checkScript]. The next rewrite of the file stores it.
-    public void setScript(String master, Script kind, String path) {
+    private void setScript(String master, Script kind, String path) {
         if (path.isEmpty()) {
             scripts.remove(new ScriptKey(master, kind));
         } else {

@@ -38,6 +38,9 @@ public final class SentinelRewrite {
     private static final String SENTINEL = "sentinel";
     private static final String MONITOR = "monitor";
 
+    /// After removals of this size, those of lines that are not in the file are forgotten.
+    private static final int REMOVALS_BYTES_MAX = 256 << 10;
+
     /// The directives that have several values but are not about a master.
     private static final Set<String> OF_NO_MASTER = Set.of("peers", "election-timeout", "create-cluster");
 
@@ -67,11 +70,17 @@ public final class SentinelRewrite {
 
     private final Map<String, List<String>> checksumsByMaster = new LinkedHashMap<>();
 
+    /// The keys that the file had when it was last read, and those that were then to be written.
+    private final Set<List<String>> keysInFile = new HashSet<>();
+
+    private long removalsBytes;
+
     /// Held while the file is written, so that callers who only note a change never wait for the disk.
     private final Object writing = new Object();
 
     SentinelRewrite(ConfigLines lines) {
         path = lines.file();
+        lines.lines().forEach(line -> keysInFile.add(key(line.words())));
         setElsewhere = lines.lines().stream()
                 .filter(line -> !lines.isInMainFile(line))
                 .map(line -> key(line.words()))
@@ -141,9 +150,28 @@ public final class SentinelRewrite {
     }
 
     synchronized void setLines(List<String> key, List<List<String>> lines) {
-        if (!setElsewhere.contains(key)) {
-            wanted.put(key, lines);
+        if (setElsewhere.contains(key)) {
+            return;
         }
+        var former = wanted.put(key, lines);
+        if (lines.isEmpty() && !lines.equals(former)) {
+            countRemoval(key.getLast());
+        }
+    }
+
+    /// Keeps the notes from growing if clients add and remove ever new users or masters.
+    private void countRemoval(String name) {
+        removalsBytes += 128 + 2L * name.length();
+        if (removalsBytes > REMOVALS_BYTES_MAX) {
+            removalsBytes = 0;
+            wanted.entrySet().removeIf(line -> line.getValue().isEmpty() && !keysInFile.contains(line.getKey()));
+            removed.retainAll(keysInFile.stream().map(List::getLast).collect(Collectors.toSet()));
+        }
+    }
+
+    /// How many keys and removed masters are noted.
+    synchronized int noteCount() {
+        return wanted.size() + removed.size();
     }
 
     /// Notes that a master is no longer monitored. Its scripts and renamed commands stay, because they do not belong to
@@ -152,6 +180,7 @@ public final class SentinelRewrite {
         removed.add(master);
         checksumsByMaster.remove(master);
         wanted.keySet().removeIf(key -> isAbout(key, master));
+        countRemoval(master);
     }
 
     /// Notes the monitored masters as they are now. A master that the state lacks keeps its lines, because the state
@@ -233,6 +262,12 @@ public final class SentinelRewrite {
     }
 
     private synchronized List<String> rewritten(List<String> before) {
+        keysInFile.clear();
+        wanted.forEach((key, lines) -> {
+            if (!lines.isEmpty()) {
+                keysInFile.add(key);
+            }
+        });
         var missing = new LinkedHashMap<>(wanted);
         var after = new ArrayList<String>();
         for (var line : before) {
@@ -244,6 +279,7 @@ public final class SentinelRewrite {
                 continue;
             }
             var key = key(words);
+            keysInFile.add(key);
             var values = missing.remove(key);
             if (values != null) {
                 boolean isSame = values.equals(List.of(words.subList(key.size(), words.size())));

@@ -3,6 +3,8 @@ package io.redpoll.sentinel.resp;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -10,6 +12,14 @@ import java.util.function.Consumer;
 /// Runs work for which a client waits and which must not block the event loop: changes that the group must commit, and
 /// requests to other processes.
 final class DeferredWork {
+    /// The threads and requests of one task, without its arguments.
+    private static final int TASK_BYTES = 24 << 10;
+
+    private static final int ARGUMENT_BYTES = 64;
+
+    /// A task goes on if its client disconnects, so the number of clients does not limit the tasks.
+    private static final HeapAccount TASKS = HeapBudget.COMMANDS.open(HeapBudget.COMMANDS.bytesMax() / 8);
+
     private DeferredWork() {}
 
     /// A blocking task that produces a reply.
@@ -23,11 +33,22 @@ final class DeferredWork {
     }
 
     /// Makes the session wait until the work is done; its further requests are queued. The work must not use the call.
+    ///
+    /// @throws CommandException if too many tasks are running
     static void reply(Call call, Work work) {
+        long bytes = bytesOf(call);
+        if (!TASKS.tryCharge(bytes)) {
+            throw CommandException.error("too many commands are in progress on this sentinel, try again later");
+        }
         var session = call.session();
         session.await(() -> {});
         Thread.ofVirtual().name("for client " + session.id()).start(() -> {
-            var reply = outcome(work);
+            Consumer<RespWriter> reply;
+            try {
+                reply = outcome(work);
+            } finally {
+                TASKS.release(bytes);
+            }
             session.connection().execute(() -> {
                 if (!session.isClosing()) {
                     reply.accept(session.reply());
@@ -35,6 +56,14 @@ final class DeferredWork {
                 }
             });
         });
+    }
+
+    private static long bytesOf(Call call) {
+        long bytes = TASK_BYTES;
+        for (int i = 0; i < call.count(); i++) {
+            bytes += ARGUMENT_BYTES + 2L * call.at(i).length();
+        }
+        return bytes;
     }
 
     private static Consumer<RespWriter> outcome(Work work) {

@@ -53,8 +53,11 @@ record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String,
 
     /// Applies the options that belong to this sentinel.
     void apply(String master, LocalSettings local) {
-        scripts.forEach((kind, path) -> local.setScript(master, kind, path));
-        renamed.forEach((command, newName) -> local.rename(master, command, newName));
+        try {
+            local.setForMaster(master, scripts, renamed);
+        } catch (ConfigException refused) {
+            throw CommandException.error(refused.reason());
+        }
     }
 
     private static String checked(Script kind, String path, LocalSettings local) {

@@ -21,6 +21,9 @@ import java.util.concurrent.ConcurrentHashMap;
 final class MonitoredNames {
     private static final String DUPLICATE = "Duplicate master name";
 
+    /// How many names are remembered that were removed through other sentinels.
+    private static final int REMOVED_NAMES_MAX = 256;
+
     private final ControlGroup group;
     private final Set<String> own = ConcurrentHashMap.newKeySet();
 
@@ -41,6 +44,10 @@ final class MonitoredNames {
             }
         } else {
             require(outcome);
+        }
+        var state = group.state();
+        if (own.size() > state.shards().size() + REMOVED_NAMES_MAX) {
+            own.removeIf(other -> state.shard(other).isEmpty());
         }
         own.add(name);
         var settings = Settings.newBuilder().setQuorum(quorum);

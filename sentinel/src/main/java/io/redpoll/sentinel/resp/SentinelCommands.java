@@ -27,6 +27,7 @@ import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -191,7 +192,7 @@ public final class SentinelCommands implements Family {
     /// Replies with the name of each monitored master and an array of its nodes, the master first. Each node is a pair:
     /// the age of the information in milliseconds, and lines in the format of INFO.
     void infoCache(Call call) {
-        var shards = new ArrayList<Shard>();
+        var shards = new LinkedHashSet<Shard>();
         for (int i = 2; i < call.count(); i++) {
             state().shard(call.at(i).toString()).ifPresent(shards::add);
         }
@@ -307,7 +308,7 @@ public final class SentinelCommands implements Family {
         var settings = options.settings();
         DeferredWork.reply(call, () -> {
             if (!name.equals(ControlState.EVERY_SHARD) && state().shard(name).isEmpty()) {
-                plane.group().catchUp(); // SENTINEL MONITOR may have gone to another sentinel a moment ago
+                plane.group().catchUpForClient(); // SENTINEL MONITOR may have gone to another sentinel a moment ago
                 shard(name);
             }
             options.apply(name, local); // first, because the entry makes the sentinel rewrite its file

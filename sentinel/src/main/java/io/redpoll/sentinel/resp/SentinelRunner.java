@@ -9,6 +9,7 @@ import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.Flag;
+import io.redpoll.node.command.Group;
 import io.redpoll.node.command.HttpRequestGuard;
 import io.redpoll.node.command.Runner;
 import io.redpoll.node.command.ScriptCalls;
@@ -16,8 +17,11 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.dispatch.Admission;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.security.AuditLog;
+import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.bytes.TextTooLongException;
 import io.redpoll.proto.resp.Requests;
+import io.redpoll.sentinel.state.StateLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.Consumer;
@@ -26,6 +30,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs the commands of a sentinel's clients: no keys, no locks, no journal. One for each event loop.
 final class SentinelRunner implements Runner, DispatchControl {
+    /// A batch ends early when its replies are larger than this, so that they are sent before more are made.
+    private static final int BATCH_REPLY_BYTES_MAX = 256 << 10;
+
+    private static final int ARGUMENTS_MAX = 2_000;
+    private static final int REQUEST_BYTES_MAX = 256 << 10;
+
     private final CommandFinder finder;
 
     /// The state of a node without data and without restrictions, so that commands are admitted as in a node.
@@ -50,6 +60,9 @@ final class SentinelRunner implements Runner, DispatchControl {
         while (done < requests.count() && !session.isWaiting() && !session.isClosing()) {
             run(session, requests, done);
             done++;
+            if (session.reply().size() > BATCH_REPLY_BYTES_MAX) {
+                break;
+            }
         }
         return done;
     }
@@ -68,7 +81,8 @@ final class SentinelRunner implements Runner, DispatchControl {
             if (refused != null) {
                 throw refused;
             }
-            command.handler.run(next);
+            requireSmall(next);
+            execute(next, mark);
             if (audit.isOn() && command.has(Flag.ADMIN)) {
                 audit.ran(session, withoutSecrets(next));
             }
@@ -77,6 +91,41 @@ final class SentinelRunner implements Runner, DispatchControl {
             reply.error(error.wire());
         }
         session.muteFrom(mark, Admission.repliesByPush(command));
+    }
+
+    /// Pub/Sub commands are exempt, because clients subscribe to all their channels at once after a reconnect.
+    private static void requireSmall(Call call) {
+        var command = call.command();
+        if (command.has(Flag.PUBSUB)) {
+            return;
+        }
+        if (call.count() > ARGUMENTS_MAX) {
+            throw CommandException.tooManyArguments(command.name, ARGUMENTS_MAX);
+        }
+        long bytes = 0;
+        for (int i = 0; i < call.count(); i++) {
+            long length = call.at(i).length();
+            if (command.group() == Group.SENTINEL && length > StateLimits.PASSWORD_LENGTH_MAX) {
+                throw CommandException.error("argument is longer than " + StateLimits.PASSWORD_LENGTH_MAX + " bytes");
+            }
+            bytes += length;
+        }
+        if (bytes > REQUEST_BYTES_MAX) {
+            throw CommandException.TEXTS_TOO_LONG;
+        }
+    }
+
+    private static void execute(Call call, int mark) {
+        call.session().beginReply(/* mayEnd= */ true, mark);
+        try {
+            call.command().handler.run(call);
+        } catch (BufferTooLongException tooLong) {
+            throw CommandException.REPLY_TOO_LONG;
+        } catch (TextTooLongException tooLong) {
+            throw CommandException.TEXT_TOO_LONG;
+        } finally {
+            call.session().endReply(mark);
+        }
     }
 
     private static List<byte[]> withoutSecrets(Call call) {

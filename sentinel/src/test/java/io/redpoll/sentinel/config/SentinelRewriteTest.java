@@ -2,6 +2,7 @@ package io.redpoll.sentinel.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.ConfigLines;
 import io.redpoll.proto.rpc.Configure;
@@ -42,6 +43,25 @@ class SentinelRewriteTest {
                 "sentinel known-replica one 10.0.0.3 6379",
                 "sentinel monitor three 10.0.0.1 6379 2");
         assertEquals(lines, rewritten(String.join("\n", lines), Map.of()).subList(0, 3));
+    }
+
+    @Test
+    void onlyRemovalsOfLinesInTheFileAreRemembered() throws Exception {
+        var path = Files.writeString(
+                directory.resolve("sentinel.conf"), "port 1\nuser old on\nsentinel monitor m h 1 1\n");
+        var file = new SentinelRewrite(ConfigLines.of(List.of(path.toString())));
+        file.set(List.of("user", "new"), List.of("on"));
+        file.write();
+        file.set(List.of("user", "new"), List.of());
+        file.set(List.of("user", "old"), List.of());
+        file.remove("m");
+        for (int i = 0; i < 3_000; i++) {
+            file.set(List.of("user", "u" + i), List.of());
+            file.remove("m" + i);
+        }
+        assertTrue(file.noteCount() < 2_500);
+        file.write();
+        assertEquals(List.of("port 1"), Files.readAllLines(path));
     }
 
     /// The lines of a file after a state with the masters `one` and `two` was written into it.
