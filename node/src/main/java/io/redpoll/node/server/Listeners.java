@@ -68,6 +68,7 @@ final class Listeners implements AutoCloseable {
 
     private final EventLoopGroup acceptor;
     private final EventLoopGroup loops;
+    private final AcceptedSockets sockets;
     private final String portDirective;
     private final Consumer<Channel> accept;
     private List<Channel> listening = new ArrayList<>();
@@ -78,9 +79,15 @@ final class Listeners implements AutoCloseable {
     /// @param loops the event loops that serve the accepted connections
     /// @param portDirective the name of the directive that sets the port
     /// @param accept called for each new connection, on its event loop
-    Listeners(EventLoopGroup acceptor, EventLoopGroup loops, String portDirective, Consumer<Channel> accept) {
+    Listeners(
+            EventLoopGroup acceptor,
+            EventLoopGroup loops,
+            AcceptedSockets sockets,
+            String portDirective,
+            Consumer<Channel> accept) {
         this.acceptor = acceptor;
         this.loops = loops;
+        this.sockets = sockets;
         this.portDirective = portDirective;
         this.accept = accept;
     }
@@ -259,9 +266,11 @@ final class Listeners implements AutoCloseable {
         return new ServerBootstrap()
                 .group(acceptor, loops)
                 .option(ChannelOption.SO_BACKLOG, backlog)
+                .handler(sockets)
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
+                        sockets.registered(channel);
                         channel.config().setRecvByteBufAllocator(new LoopReadBuffer());
                         accept.accept(channel);
                     }

@@ -15,6 +15,7 @@ import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.EventLoops;
 import io.redpoll.proto.net.LoopWatch;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -64,7 +65,7 @@ public final class RespServer implements AutoCloseable {
                 Thread.ofPlatform().name("loop-", 0).factory(),
                 () -> new BusyPolling(limits::busyPollUs, MonotonicClock.SYSTEM));
         this.acceptor = EventLoops.make(1, Thread.ofPlatform().name("acceptor").factory());
-        var handshakes = new TlsHandshakes(tls, limits, sessions, this::serve);
+        var handshakes = new TlsHandshakes(tls, limits, sessions, MemoryCeiling.PROCESS, this::serve);
         Consumer<Channel> plain = channel -> {
             keepAlive(channel);
             serve(channel, limits.defaultUser());
@@ -73,10 +74,12 @@ public final class RespServer implements AutoCloseable {
             keepAlive(channel);
             handshakes.accept(channel);
         };
-        this.listeners = new Listeners(acceptor, loops, "port", plain);
-        this.tlsListeners = new Listeners(acceptor, loops, "tls-port", encrypted);
-        this.externalListeners = new Listeners(acceptor, loops, "cluster-external-port", external(plain));
-        this.externalTlsListeners = new Listeners(acceptor, loops, "cluster-external-tls-port", external(encrypted));
+        var sockets = new AcceptedSockets(sessions::reject);
+        this.listeners = new Listeners(acceptor, loops, sockets, "port", plain);
+        this.tlsListeners = new Listeners(acceptor, loops, sockets, "tls-port", encrypted);
+        this.externalListeners = new Listeners(acceptor, loops, sockets, "cluster-external-port", external(plain));
+        this.externalTlsListeners =
+                new Listeners(acceptor, loops, sockets, "cluster-external-tls-port", external(encrypted));
         new ClientLimitEnforcer(sessions, acceptor).start();
     }
 

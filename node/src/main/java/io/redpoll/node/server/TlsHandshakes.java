@@ -1,9 +1,11 @@
 package io.redpoll.node.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
@@ -11,65 +13,158 @@ import io.redpoll.node.command.Sessions;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.node.command.User;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the TLS handshake for new connections. A connection becomes a client only after its handshake, so a peer
 /// without a valid handshake costs little and sees nothing.
 ///
 /// Connections that are still in the handshake count towards `maxclients`, and are closed if it takes longer than ten
-/// seconds.
+/// seconds. If there are too many for that limit or for the memory, a new one displaces the oldest. If there is no
+/// memory
+/// for another session, the connection only gets a moment to show that it is a peer.
 final class TlsHandshakes {
     private static final Logger LOG = Logger.getLogger(TlsHandshakes.class.getName());
+
+    /// The native memory to which a handshake may grow.
+    private static final int HANDSHAKE_BYTES = 96 << 10;
+
+    /// The heap of a handshake with BoringSSL, and with the JDK, which keeps incomplete messages there.
+    private static final int NATIVE_ENGINE_HEAP_BYTES = 6 << 10;
+
+    private static final int JDK_ENGINE_HEAP_BYTES = 64 << 10;
+
+    /// So many handshakes, and so many sessions, need no room under the ceiling: for peers and operators.
+    static final int COUNT_MIN = 32;
+
+    /// A session can grow to about 50 KiB of native memory with an incomplete record. This limit keeps all of them
+    /// within
+    /// a quarter of a container, and is above 10,000 with the default heap.
+    private static final long SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (10 << 10);
+
+    private static final long UPGRADE_MS_MAX = 500;
 
     private final TlsContext context;
     private final ServerLimits limits;
     private final Sessions sessions;
     private final BiConsumer<Channel, User> serve;
-    private final AtomicInteger count = new AtomicInteger();
+    private final MemoryCeiling ceiling;
+    private final HeapAccount heap = HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 2);
+    private final AtomicInteger sessionCount = new AtomicInteger();
     private final FailedHandshakes failures = new FailedHandshakes();
 
+    /// The connections that can be displaced, oldest first, each with the heap that it is charged.
+    @GuardedBy("this")
+    private final Map<Channel, Integer> pending = new LinkedHashMap<>();
+
     /// @param serve starts serving a connection as a client of the given user; called on the connection's event loop
-    TlsHandshakes(TlsContext context, ServerLimits limits, Sessions sessions, BiConsumer<Channel, User> serve) {
+    TlsHandshakes(
+            TlsContext context,
+            ServerLimits limits,
+            Sessions sessions,
+            MemoryCeiling ceiling,
+            BiConsumer<Channel, User> serve) {
         this.context = context;
         this.limits = limits;
         this.sessions = sessions;
+        this.ceiling = ceiling;
         this.serve = serve;
     }
 
     void accept(Channel channel) {
+        for (var oldest = displace(); oldest != null; oldest = displace()) {
+            sessions.reject();
+            oldest.close(); // as in Redis, because no error can be sent before the handshake
+        }
         var encryption = context.newHandler(channel.alloc());
+        boolean isNative = encryption.engine() instanceof ReferenceCountedOpenSslEngine;
+        addPending(channel, isNative ? NATIVE_ENGINE_HEAP_BYTES : JDK_ENGINE_HEAP_BYTES);
+        channel.closeFuture().addListener(closed -> removePending(channel));
         channel.pipeline().addLast(encryption, new Handshake(encryption));
+    }
+
+    /// Removes the oldest pending connection; null if there is room for another one.
+    private synchronized @Nullable Channel displace() {
+        int count = pending.size();
+        boolean isFull = count + sessions.count() - SurplusConnections.COUNT_MAX >= limits.clientsMax()
+                || heap.usedBytes() >= heap.bytesMax()
+                || !ceiling.hasRoom((count + 1L) * HANDSHAKE_BYTES);
+        if (count < COUNT_MIN || !isFull) {
+            return null;
+        }
+        var oldest = pending.keySet().iterator().next();
+        removePending(oldest);
+        return oldest;
+    }
+
+    private synchronized void addPending(Channel channel, int heapBytes) {
+        pending.put(channel, heapBytes);
+        heap.charge(heapBytes);
+    }
+
+    private synchronized void removePending(Channel channel) {
+        var heapBytes = pending.remove(channel);
+        if (heapBytes != null) {
+            heap.release(heapBytes);
+        }
+    }
+
+    /// Counts a connection that has completed its handshake; returns false if there is no memory for it.
+    private boolean tryEstablish(Channel channel) {
+        int count = sessionCount.get();
+        if (count >= COUNT_MIN && (count >= SESSIONS_MAX || !ceiling.hasRoom(HANDSHAKE_BYTES))) {
+            return false;
+        }
+        removePending(channel);
+        sessionCount.incrementAndGet();
+        channel.closeFuture().addListener(closed -> sessionCount.decrementAndGet());
+        return true;
+    }
+
+    /// Closes a connection for which there was no memory, unless there is now or the limits for peers apply to it.
+    private void checkAgain(Channel channel) {
+        if (channel.pipeline().get(ClientConnection.class) == null) {
+            removePending(channel);
+        } else if (!tryEstablish(channel)) {
+            sessions.reject();
+            channel.close();
+        }
     }
 
     /// The handshake of one connection. In the pipeline, this handler sits between the TLS handler and the client's
     /// handler, which do not know about each other.
     private final class Handshake extends ChannelDuplexHandler {
         private final SslHandler encryption;
-        private boolean isCounted;
 
         Handshake(SslHandler encryption) {
             this.encryption = encryption;
         }
 
+        /// The next handler gets this event after the handshake.
         @Override
-        public void channelActive(ChannelHandlerContext context) {
-            isCounted = true;
-            if (count.incrementAndGet() + sessions.count() - SurplusConnections.COUNT_MAX > limits.clientsMax()) {
-                sessions.reject();
-                context.channel().close(); // as in Redis, because no error can be sent before the handshake
-            }
-        }
+        public void channelActive(ChannelHandlerContext context) {}
 
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
             if (event instanceof SslHandshakeCompletionEvent handshake) {
-                ended();
                 if (handshake.isSuccess()) {
-                    serve.accept(context.channel(), user());
+                    var channel = context.channel();
+                    if (!tryEstablish(channel)) {
+                        var check = context.executor()
+                                .schedule(() -> checkAgain(channel), UPGRADE_MS_MAX, TimeUnit.MILLISECONDS);
+                        channel.closeFuture().addListener(closed -> check.cancel(false));
+                    }
+                    serve.accept(channel, user());
                     context.fireChannelActive();
                 } else if (context.channel().remoteAddress() instanceof InetSocketAddress peer) {
                     failures.log(peer.getAddress(), handshake.cause());
@@ -87,19 +182,6 @@ final class TlsHandshakes {
             var name = TlsHandshakes.this.context.userOf(encryption.engine().getSession());
             var user = name == null ? null : limits.certifiedUser(name);
             return user == null ? limits.defaultUser() : user;
-        }
-
-        private void ended() {
-            if (isCounted) {
-                isCounted = false;
-                count.decrementAndGet();
-            }
-        }
-
-        @Override
-        public void channelInactive(ChannelHandlerContext context) {
-            ended();
-            context.fireChannelInactive();
         }
 
         /// Also called if a client sends bytes that are not TLS after the handshake.

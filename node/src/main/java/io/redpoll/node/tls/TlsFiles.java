@@ -9,6 +9,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.ReferenceCountUtil;
 import io.redpoll.node.config.TlsConfig;
+import io.redpoll.proto.process.HeapBudget;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,6 +40,9 @@ import javax.net.ssl.SSLException;
 /// BoringSSL has no setting for the suites of TLS 1.3, so the JDK is used with `tls-ciphersuites`, too,
 /// and with keys that BoringSSL does not negotiate, such as Ed25519.
 final class TlsFiles {
+    /// Cached sessions are on the heap. The default heap allows the default of `tls-session-cache-size`.
+    private static final long CACHED_SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (5 << 10);
+
     /// The names of the links that `openssl rehash` creates in a directory of certificates. OpenSSL ignores other
     /// files.
     private static final String HASHED_NAMES = "[0-9a-f]{8}\\.[0-9]+";
@@ -226,7 +230,8 @@ final class TlsFiles {
             if (config.port() != 0) {
                 requireHandshake(builder, common.apply(SslContextBuilder.forClient()));
             }
-            builder.sessionCacheSize(config.sessionsMax() == 0 ? Integer.MAX_VALUE : config.sessionsMax())
+            long sessionsMax = config.sessionsMax() == 0 ? Integer.MAX_VALUE : config.sessionsMax();
+            builder.sessionCacheSize(Math.min(sessionsMax, CACHED_SESSIONS_MAX))
                     .sessionTimeout(isNative || config.cachesSessions() ? config.sessionSeconds() : 1)
                     .clientAuth(clientAuth(config.clients()));
             if (!certificates.authorities().isEmpty()) {

@@ -214,15 +214,18 @@ class TlsTest {
 
     @Test
     void connectionsInTheHandshakeCountTowardsMaxclients() throws IOException {
-        try (var server = new TlsServer(directory, "--maxclients", "3");
+        try (var server = new TlsServer(directory, "--maxclients", "3", "--io-threads", "1");
                 var operator = server.operator()) {
             assertEquals("+PONG", operator.ask("PING"));
             var admitted = new ArrayList<Socket>();
             while (admitted.size() < 2 + SurplusConnections.COUNT_MAX) {
                 admitted.add(silent(server));
             }
-            try (var refused = silent(server)) {
-                assertEquals(-1, refused.getInputStream().read());
+            try {
+                admitted.add(silent(server));
+                Await.info(operator, "stats", "rejected_connections:1");
+                admitted.getFirst().setSoTimeout(5_000); // before the handshake times out
+                assertEquals(-1, admitted.getFirst().getInputStream().read(), "the oldest is displaced");
             } finally {
                 for (var socket : admitted) {
                     socket.close();

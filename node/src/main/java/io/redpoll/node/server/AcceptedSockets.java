@@ -1,0 +1,102 @@
+package io.redpoll.node.server;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.unix.UnixChannel;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import java.lang.management.ManagementFactory;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Closes new sockets on the acceptor's thread if file descriptors or heap are short. `maxclients` cannot do that: it
+/// does not count peers, and it is checked on an event loop, which may be busy.
+///
+/// The kernel always assigns the lowest free descriptor. So the number of a new socket tells that all lower ones are in
+/// use, for whatever purpose, and refusing the highest numbers keeps them free for data files.
+@ChannelHandler.Sharable
+final class AcceptedSockets extends ChannelInboundHandlerAdapter {
+    /// For data files, the 128 connections of the HTTP port, and outgoing connections.
+    private static final int DESCRIPTORS_RESERVED = 208;
+
+    /// The sockets with the last allowed descriptors can be displaced, so that idle ones cannot keep a peer out.
+    private static final int DISPLACEABLE_COUNT = 16;
+
+    /// Without epoll, the numbers are unknown. This many descriptors are then assumed besides the accepted sockets.
+    private static final int OTHER_DESCRIPTORS = 100;
+
+    /// The heap of a socket that waits for its event loop.
+    static final int QUEUED_BYTES = 2 << 10;
+
+    private final long descriptorLimit;
+    private final HeapAccount queued;
+    private final Runnable onRefusal;
+    private final AtomicInteger servedCount = new AtomicInteger();
+    private final Queue<Channel> displaceable = new ConcurrentLinkedQueue<>();
+
+    AcceptedSockets(Runnable onRefusal) {
+        this(descriptorsMax(), HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 4), onRefusal);
+    }
+
+    AcceptedSockets(long descriptorsMax, HeapAccount queued, Runnable onRefusal) {
+        this.descriptorLimit = descriptorsMax - Math.min(DESCRIPTORS_RESERVED, descriptorsMax / 3);
+        this.queued = queued;
+        this.onRefusal = onRefusal;
+    }
+
+    private static long descriptorsMax() {
+        return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+                ? unix.getMaxFileDescriptorCount()
+                : Long.MAX_VALUE;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object accepted) {
+        var socket = (Channel) accepted;
+        if (descriptorOf(socket) >= descriptorLimit) {
+            refuse(socket);
+            displaceOldest();
+        } else if (queued.usedBytes() + QUEUED_BYTES > queued.bytesMax()) {
+            refuse(socket);
+        } else {
+            queued.charge(QUEUED_BYTES); // even if clients have used up the share, because it may be a peer
+            context.fireChannelRead(socket);
+        }
+    }
+
+    private long descriptorOf(Channel socket) {
+        return socket instanceof UnixChannel unix
+                ? unix.fd().intValue()
+                : queued.usedBytes() / QUEUED_BYTES + servedCount.get() + OTHER_DESCRIPTORS;
+    }
+
+    private void refuse(Channel socket) {
+        onRefusal.run();
+        socket.unsafe().closeForcibly(); // it has no event loop yet
+    }
+
+    private void displaceOldest() {
+        var oldest = displaceable.poll();
+        var first = oldest == null ? null : oldest.pipeline().firstContext();
+        if (first != null) {
+            first.close(); // bypasses the handlers, which might wait for the other side
+        }
+    }
+
+    /// Called by the event loop of an accepted socket when it begins to serve it.
+    void registered(Channel socket) {
+        queued.release(QUEUED_BYTES);
+        servedCount.incrementAndGet();
+        if (descriptorOf(socket) >= descriptorLimit - DISPLACEABLE_COUNT) {
+            displaceable.add(socket);
+        }
+        socket.closeFuture().addListener(closed -> {
+            servedCount.decrementAndGet();
+            displaceable.remove(socket);
+        });
+    }
+}
