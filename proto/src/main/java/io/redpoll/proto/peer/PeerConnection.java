@@ -9,6 +9,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.SingleThreadEventLoop;
+import io.redpoll.proto.net.RefusalLog;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -29,6 +30,8 @@ public final class PeerConnection {
     private final String host;
     private final PeerUser user;
     private final boolean isTrusted;
+    private final RefusalLog refusals;
+    private final PeerMemory.Usage usage;
 
     /// The number of calls in progress, for each method that has any.
     private final Map<MethodDescriptor<?, ?>, Integer> calls = new ConcurrentHashMap<>();
@@ -36,12 +39,16 @@ public final class PeerConnection {
     /// Called on the channel's event loop.
     ///
     /// @param isTrusted whether the user may replicate, fail over or control
-    PeerConnection(Channel channel, PeerUser user, boolean isTrusted) {
+    PeerConnection(Channel channel, PeerUser user, boolean isTrusted, PeerMemory memory, RefusalLog refusals) {
         this.isTrusted = isTrusted;
         this.channel = channel;
         this.host = ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
         this.user = user;
+        this.refusals = refusals;
         channel.pipeline().addLast(new BeforeGrpc());
+        usage = memory.open(isTrusted, () -> refuse("the memory for peers is used up"));
+        channel.pipeline().addLast(new InboundFrames(usage));
+        channel.closeFuture().addListener(closed -> usage.close());
     }
 
     /// The connection of the call that the current thread handles.
@@ -66,6 +73,16 @@ public final class PeerConnection {
 
     boolean isTrusted() {
         return isTrusted;
+    }
+
+    PeerMemory.Usage usage() {
+        return usage;
+    }
+
+    /// Closes the connection, and logs why.
+    void refuse(String reason) {
+        refusals.refused(host, reason);
+        close();
     }
 
     int callCount() {
@@ -96,7 +113,7 @@ public final class PeerConnection {
         }
     }
 
-    /// The last handler before those of gRPC.
+    /// The first handler after that of TLS.
     private final class BeforeGrpc extends ChannelDuplexHandler {
         private boolean hasReplied;
         private long receivedBytes;
@@ -122,7 +139,6 @@ public final class PeerConnection {
             }
         }
 
-        /// Copies the bytes, because a client's socket reads into a large buffer that gRPC might keep for a long time.
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             var received = (ByteBuf) message;
@@ -132,9 +148,7 @@ public final class PeerConnection {
                 context.close();
                 return;
             }
-            var copy = context.alloc().directBuffer(received.readableBytes()).writeBytes(received);
-            received.release();
-            context.fireChannelRead(copy);
+            context.fireChannelRead(received);
             if (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX / 2 && !isEnding) {
                 isEnding = true;
                 context.channel().close();

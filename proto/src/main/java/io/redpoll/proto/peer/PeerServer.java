@@ -20,6 +20,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.redpoll.proto.net.RefusalLog;
+import io.redpoll.proto.process.HeapBudget;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -31,7 +32,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
@@ -49,16 +49,20 @@ public final class PeerServer implements AutoCloseable {
     /// The same request from a replica, for the connection on which it gets the journal.
     public static final String REPLICATION_REQUEST = "*2\r\n$7\r\nUPGRADE\r\n$11\r\nREPLICATION\r\n";
 
-    /// The most connections of users that may replicate, fail over or control. They do not count for `maxclients`.
-    private static final int TRUSTED_CONNECTIONS_MAX = 8_192;
-
-    /// The most connections of all other users. They have their own limit, so that they cannot keep peers out.
+    /// The most connections of users that may not replicate, fail over or control. [PeerMemory] limits the others.
     private static final int OTHER_CONNECTIONS_MAX = 64;
 
     private static final int CALLS_PER_CONNECTION_MAX = 128;
 
     /// The limit for the other users. Each call can make the server hold a copy of the cluster map.
     private static final int OTHER_CALLS_PER_CONNECTION_MAX = 8;
+
+    private static final int HEADER_BYTES_MAX = 2 << 10;
+
+    /// The unsent replies of a frequent call from which it is not ready, unless its service sets another limit. They
+    /// are
+    /// small, so gRPC's default would allow hundreds.
+    private static final int UNSENT_BYTES_MAX = 2 << 10;
 
     /// These are the frequent calls, and they never block. So they run on the event loop that reads them.
     private static final Set<String> NON_BLOCKING = Set.of(
@@ -79,6 +83,7 @@ public final class PeerServer implements AutoCloseable {
             @Nullable SocketAddress remote, @Nullable SocketAddress local) {}
 
     private final int messageBytesMax;
+    private final PeerMemory memory;
     private final List<PeerServices> offered = new CopyOnWriteArrayList<>();
     private final Map<Endpoints, PeerConnection> connections = new ConcurrentHashMap<>();
     private final AtomicInteger trustedCount = new AtomicInteger();
@@ -94,7 +99,12 @@ public final class PeerServer implements AutoCloseable {
 
     /// @param messageBytesMax the size limit for a message from a peer
     public PeerServer(int messageBytesMax) {
+        this(messageBytesMax, new PeerMemory(HeapBudget.PEERS.bytesMax()));
+    }
+
+    PeerServer(int messageBytesMax, PeerMemory memory) {
         this.messageBytesMax = messageBytesMax;
+        this.memory = memory;
     }
 
     /// Begins to offer services. A call of a method that is not offered fails with `UNAVAILABLE`.
@@ -113,10 +123,11 @@ public final class PeerServer implements AutoCloseable {
         }
     }
 
-    /// Whether the limit for connections allows another one of this user.
+    /// Whether the limit for connections allows another one of this user. Trusted users reach theirs only if
+    /// they connect faster than displaced connections are closed.
     public boolean hasRoomFor(PeerUser user) {
         return isTrusted(user)
-                ? trustedCount.get() < TRUSTED_CONNECTIONS_MAX
+                ? trustedCount.get() < memory.bytesMax() / PeerMemory.CONNECTION_BYTES
                 : otherCount.get() < OTHER_CONNECTIONS_MAX;
     }
 
@@ -134,7 +145,7 @@ public final class PeerServer implements AutoCloseable {
             return;
         }
         var endpoints = new Endpoints(channel.remoteAddress(), channel.localAddress());
-        var connection = new PeerConnection(channel, user, isTrusted(user));
+        var connection = new PeerConnection(channel, user, isTrusted(user), memory, refusals);
         var count = connection.isTrusted() ? trustedCount : otherCount;
         count.incrementAndGet();
         connections.put(endpoints, connection);
@@ -142,6 +153,10 @@ public final class PeerServer implements AutoCloseable {
             connections.remove(endpoints, connection);
             count.decrementAndGet();
         });
+        connection.usage().charge(PeerMemory.CONNECTION_BYTES, 0);
+        if (!channel.isOpen()) {
+            return;
+        }
         if (keepsLoop) {
             Thread.startVirtualThread(() -> serve(channel));
             return;
@@ -164,17 +179,19 @@ public final class PeerServer implements AutoCloseable {
     }
 
     private Server start() {
+        var calls = new CallCharges(memory.bytesMax());
         try {
             return NettyServerBuilder.forAddress(SocketlessListener.ADDRESS, InsecureServerCredentials.create())
                     .channelFactory(() -> listener)
                     .bossEventLoopGroup(PeerLoops.SHARED)
                     .workerEventLoopGroup(PeerLoops.SHARED)
-                    .executor(Executors.newThreadPerTaskExecutor(
-                            Thread.ofVirtual().name("rpc-", 0).factory()))
+                    .executor(calls)
+                    .addStreamTracerFactory(calls)
                     .callExecutor(PeerServer::executorOf)
                     .fallbackHandlerRegistry(new Methods())
                     .intercept(new RightsCheck())
                     .maxInboundMessageSize(messageBytesMax)
+                    .maxInboundMetadataSize(HEADER_BYTES_MAX)
                     .decompressorRegistry(DecompressorRegistry.emptyInstance())
                     .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION_MAX)
                     // Without a fixed window, gRPC sends a PING for each message to measure the round-trip time.
@@ -270,7 +287,7 @@ public final class PeerServer implements AutoCloseable {
             for (var services : offered) {
                 var method = services.find(name);
                 if (method != null) {
-                    return method;
+                    return bounded(method);
                 }
             }
             var missing = MethodDescriptor.newBuilder(this, this)
@@ -279,6 +296,18 @@ public final class PeerServer implements AutoCloseable {
                     .build();
 
             return ServerMethodDefinition.create(missing, (call, headers) -> refuse(call, PeerErrors.NOT_OFFERED));
+        }
+
+        private <Q, R> ServerMethodDefinition<InputStream, R> bounded(ServerMethodDefinition<Q, R> definition) {
+            var method = definition.getMethodDescriptor();
+            var unparsed =
+                    method.toBuilder(this, method.getResponseMarshaller()).build();
+            return ServerMethodDefinition.create(unparsed, (call, headers) -> {
+                if (NON_BLOCKING.contains(method.getFullMethodName())) {
+                    call.setOnReadyThreshold(UNSENT_BYTES_MAX);
+                }
+                return new BoundedCall<>(definition, call, headers);
+            });
         }
 
         @Override

@@ -1,0 +1,180 @@
+package io.redpoll.proto.peer;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import io.redpoll.proto.process.HeapBudget;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/// Stands between gRPC and a service, and charges the messages of one call: requests before they are parsed, and
+/// replies
+/// that the peer does not read.
+///
+/// A request that does not fit closes the connection. The call alone cannot be closed, because another
+/// thread may be sending on it.
+final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
+    /// The size limit for requests that carry neither data nor a cluster map.
+    private static final int SMALL_REQUEST_BYTES_MAX = 256 << 10;
+
+    private static final Set<String> WITH_LARGE_REQUESTS = Set.of(
+            "redpoll.control.Bus/Deliver",
+            "redpoll.control.Control/Propose",
+            "redpoll.control.Control/Watch",
+            "redpoll.control.Joining/Join",
+            "redpoll.sentinel.Raft/Call",
+            "redpoll.shard.Shard/Lead",
+            "redpoll.shard.SlotReceiver/DeleteCopies",
+            "redpoll.shard.SlotReceiver/Receive");
+
+    /// This much is part of the charge for the call, so that heartbeats and acknowledgements always fit.
+    private static final int PREPAID_BYTES = 2 << 10;
+
+    /// How long a request waits for others to release their memory.
+    private static final int WAIT_MS_MAX = 1_000;
+
+    private static final int RETRY_MS = 10;
+
+    private final PeerConnection connection = PeerConnection.current();
+    private final PeerMemory.Usage usage = connection.usage();
+    private final AtomicLong unsentBytes = new AtomicLong();
+    private final MethodDescriptor<Q, R> method;
+    private final ServerCall.Listener<Q> service;
+    private long requestBytes;
+    private boolean isFirst = true;
+    private boolean isRefused;
+
+    @SuppressWarnings("unchecked") // a ServerCall has no requests, only their type
+    BoundedCall(ServerMethodDefinition<Q, R> definition, ServerCall<InputStream, R> call, Metadata headers) {
+        method = definition.getMethodDescriptor();
+        service = definition.getServerCallHandler().startCall(new Replies((ServerCall<Q, R>) call), headers);
+    }
+
+    @Override
+    public void onMessage(InputStream encoded) {
+        // gRPC keeps a single request until the call ends, and a master keeps the first message of a replica.
+        boolean isKept = method.getType().clientSendsOneMessage()
+                || (isFirst && method.getFullMethodName().equals("redpoll.shard.Replication/Stream"));
+        isFirst = false;
+        long before = requestBytes;
+        try {
+            if (!isRefused) {
+                service.onMessage(parse(encoded));
+            }
+        } catch (InvalidProtocolBufferException malformed) {
+            isRefused = true;
+            throw Status.INTERNAL.withCause(malformed).asRuntimeException(); // gRPC ends the call
+        } catch (IOException refused) {
+            isRefused = true;
+            connection.refuse("bad request for " + method.getFullMethodName() + ": " + refused.getMessage());
+        } finally {
+            if (!isKept) {
+                releaseDownTo(before);
+            }
+        }
+    }
+
+    private Q parse(InputStream encoded) throws IOException {
+        int length = encoded.available();
+        if (length > SMALL_REQUEST_BYTES_MAX && !WITH_LARGE_REQUESTS.contains(method.getFullMethodName())) {
+            throw new IOException("it is too large");
+        }
+        charge(length);
+        var bytes = new byte[length];
+        new DataInputStream(encoded).readFully(bytes);
+        encoded.close();
+        var marshaller = (PrototypeMarshaller<Q>) method.getRequestMarshaller();
+        var prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
+        charge(ParsedSize.of(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes)));
+        var in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+        in.enableAliasing(true);
+        return marshaller.getMessageClass().cast(prototype.getParserForType().parseFrom(in));
+    }
+
+    private void charge(long bytes) throws IOException {
+        if (bytes <= PREPAID_BYTES) {
+            return;
+        }
+        if (requestBytes + bytes > HeapBudget.PEERS.bytesMax()) {
+            throw new IOException("it is too large for the heap");
+        }
+        for (int waitedMs = 0; !usage.tryChargeMessage(bytes); waitedMs += RETRY_MS) {
+            if (usage.isClosed()) {
+                throw new IOException("the connection is closed");
+            }
+            if (waitedMs >= WAIT_MS_MAX || !Thread.currentThread().isVirtual()) {
+                usage.makeRoomForMessages();
+                throw new IOException("the heap has no room for it");
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
+        }
+        requestBytes += bytes;
+    }
+
+    private void releaseDownTo(long bytes) {
+        if (requestBytes > bytes) {
+            usage.releaseMessage(requestBytes - bytes);
+            requestBytes = bytes;
+        }
+    }
+
+    @Override
+    public void onHalfClose() {
+        if (!isRefused) {
+            service.onHalfClose();
+        }
+    }
+
+    @Override
+    public void onReady() {
+        releaseUnsent();
+        service.onReady();
+    }
+
+    @Override
+    public void onCancel() {
+        releaseDownTo(0);
+        releaseUnsent();
+        service.onCancel();
+    }
+
+    @Override
+    public void onComplete() {
+        releaseDownTo(0);
+        releaseUnsent();
+        service.onComplete();
+    }
+
+    private void releaseUnsent() {
+        usage.charge(-unsentBytes.getAndSet(0), 0);
+    }
+
+    private final class Replies extends SimpleForwardingServerCall<Q, R> {
+        Replies(ServerCall<Q, R> call) {
+            super(call);
+        }
+
+        @Override
+        public void sendMessage(R reply) {
+            if (!isReady() && !isCancelled()) {
+                unsentBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);
+                usage.charge(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
+            }
+            super.sendMessage(reply);
+        }
+    }
+}

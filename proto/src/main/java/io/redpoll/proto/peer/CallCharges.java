@@ -1,0 +1,56 @@
+package io.redpoll.proto.peer;
+
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/// Charges each call to its connection as soon as its headers are read, and runs the calls on virtual threads.
+final class CallCharges extends ServerStreamTracer.Factory implements Executor {
+    /// The connection whose frame the current event loop gives to gRPC.
+    static final ScopedValue<PeerMemory.Usage> READING = ScopedValue.newInstance();
+
+    /// The heap of a call with a waiting thread.
+    private static final int THREAD_BYTES = 8 << 10;
+
+    private final ThreadFactory threads = Thread.ofVirtual().name("rpc-", 0).factory();
+    private final AtomicInteger threadCount = new AtomicInteger();
+
+    /// Threads have a limit of their own, because a cancelled call may still have one.
+    private final long threadsMax;
+
+    CallCharges(long bytesMax) {
+        threadsMax = bytesMax / THREAD_BYTES;
+    }
+
+    @Override
+    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+        var usage = READING.get();
+        usage.charge(PeerMemory.CALL_BYTES, 0);
+        if (threadCount.get() > threadsMax) {
+            usage.evict();
+        }
+        return new ServerStreamTracer() {
+            @Override
+            public void streamClosed(Status status) {
+                usage.charge(-PeerMemory.CALL_BYTES, 0);
+            }
+        };
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        threadCount.incrementAndGet();
+        threads.newThread(() -> run(task)).start();
+    }
+
+    private void run(Runnable task) {
+        try {
+            task.run();
+        } finally {
+            threadCount.decrementAndGet();
+        }
+    }
+}

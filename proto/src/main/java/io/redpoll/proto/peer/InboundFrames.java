@@ -1,0 +1,160 @@
+package io.redpoll.proto.peer;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledDirectByteBuf;
+import io.netty.buffer.UnpooledHeapByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Gives gRPC each HTTP/2 frame in a buffer of its own, which is charged until gRPC releases it. Otherwise one byte of
+/// an
+/// incomplete message could keep a whole read buffer. Runs on the connection's event loop.
+///
+/// Flow control counts bytes, but many small frames cost much more than their bytes. So reading pauses while gRPC holds
+/// too many of them.
+final class InboundFrames extends ChannelDuplexHandler {
+    // RFC 9113: after the preface, each frame has a header that begins with the length of its payload, in 24 bits.
+    private static final int PREFACE_BYTES = 24;
+    private static final int HEADER_BYTES = 9;
+    private static final int FRAME_BYTES_MAX = HEADER_BYTES + (16 << 10);
+
+    /// The heap of the objects around a buffer that waits in a queue.
+    static final int BUFFER_OVERHEAD_BYTES = 256;
+
+    /// Frames up to this size are on the heap, which is faster to allocate.
+    private static final int HEAP_FRAME_BYTES_MAX = 128;
+
+    /// gRPC may hold this many frames, and one more for each [#AVERAGE_BYTES_MIN] in them.
+    private static final int SMALL_FRAMES_MAX = 48;
+
+    private static final int AVERAGE_BYTES_MIN = 4 << 10;
+
+    private final PeerMemory.Usage usage;
+
+    /// How many bytes the frames that gRPC holds lack to reach the average.
+    private final AtomicLong shortfallBytes = new AtomicLong();
+
+    private final AtomicBoolean isPaused = new AtomicBoolean();
+    private ByteBuf unread = Unpooled.EMPTY_BUFFER;
+    private boolean hasPreface;
+    private long queuedHeapBytes;
+    private long queuedNativeBytes;
+
+    InboundFrames(PeerMemory.Usage usage) {
+        this.usage = usage;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        var received = (ByteBuf) message;
+        if (!usage.isClosed()) {
+            if (!unread.isReadable()) {
+                unread = context.alloc().directBuffer(received.readableBytes());
+            }
+            unread.discardSomeReadBytes().writeBytes(received);
+        }
+        received.release();
+        passFrames(context);
+    }
+
+    private void passFrames(ChannelHandlerContext context) {
+        while (unread.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !shouldPause()) {
+            int length = hasPreface ? HEADER_BYTES + unread.getUnsignedMedium(unread.readerIndex()) : PREFACE_BYTES;
+            if (length > FRAME_BYTES_MAX) {
+                context.close();
+                break;
+            }
+            if (length > unread.readableBytes()) {
+                break;
+            }
+            hasPreface = true;
+            var frame = allocate(context, length).writeBytes(unread, length);
+            ScopedValue.where(CallCharges.READING, usage).run(() -> context.fireChannelRead(frame));
+        }
+        if (!unread.isReadable()) {
+            releaseUnread();
+        }
+        context.channel().config().setAutoRead(!isPaused.get());
+    }
+
+    /// Sets the flag before the check, so that a thread that releases a frame at the same time cannot miss it.
+    private boolean shouldPause() {
+        if (holdsTooMany()) {
+            isPaused.set(true);
+            return holdsTooMany() || !isPaused.compareAndSet(true, false);
+        }
+        return false;
+    }
+
+    private boolean holdsTooMany() {
+        return shortfallBytes.get() > SMALL_FRAMES_MAX * AVERAGE_BYTES_MIN;
+    }
+
+    private ByteBuf allocate(ChannelHandlerContext context, int length) {
+        shortfallBytes.addAndGet(AVERAGE_BYTES_MIN - length);
+        usage.charge(BUFFER_OVERHEAD_BYTES, length);
+        if (length <= HEAP_FRAME_BYTES_MAX) {
+            return new UnpooledHeapByteBuf(context.alloc(), length, length) {
+                @Override
+                protected void deallocate() {
+                    super.deallocate();
+                    released(context, length);
+                }
+            };
+        }
+        return new UnpooledDirectByteBuf(context.alloc(), length, length) {
+            @Override
+            protected void deallocate() {
+                super.deallocate();
+                released(context, length);
+            }
+        };
+    }
+
+    /// Called on any thread.
+    private void released(ChannelHandlerContext context, int length) {
+        shortfallBytes.addAndGet(length - AVERAGE_BYTES_MIN);
+        usage.charge(-BUFFER_OVERHEAD_BYTES, -length);
+        if (!usage.isClosed() && !holdsTooMany() && isPaused.compareAndSet(true, false)) {
+            context.executor().execute(() -> {
+                passFrames(context);
+                channelReadComplete(context);
+            });
+        }
+    }
+
+    /// Charges the queues in both directions. Replies to control frames wait there if the peer does not read.
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        context.fireChannelReadComplete();
+        var unsent = context.channel().unsafe().outboundBuffer();
+        if (unsent != null) { // null if the channel is closed
+            long heapBytes = (long) unsent.size() * BUFFER_OVERHEAD_BYTES;
+            long nativeBytes = unsent.totalPendingWriteBytes() + unread.capacity();
+            usage.charge(heapBytes - queuedHeapBytes, nativeBytes - queuedNativeBytes);
+            queuedHeapBytes = heapBytes;
+            queuedNativeBytes = nativeBytes;
+        }
+    }
+
+    /// gRPC asks for more after each read.
+    @Override
+    public void read(ChannelHandlerContext context) {
+        if (context.channel().config().isAutoRead()) {
+            context.read();
+        }
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+        releaseUnread();
+    }
+
+    private void releaseUnread() {
+        unread.release();
+        unread = Unpooled.EMPTY_BUFFER;
+    }
+}

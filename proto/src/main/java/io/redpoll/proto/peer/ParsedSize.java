@@ -1,0 +1,49 @@
+package io.redpoll.proto.peer;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
+
+/// Estimates the heap that parsing a protobuf message takes. Two bytes on the wire can become an object of 100 bytes.
+final class ParsedSize {
+    private static final int OBJECT_BYTES = 48;
+    private static final int UNKNOWN_FIELD_BYTES = 512;
+
+    private ParsedSize() {}
+
+    /// The size without the encoded message, into which fields of type `bytes` point.
+    ///
+    /// @param type a type that does not contain itself, so that it bounds the recursion
+    /// @throws IOException if the message is malformed
+    static long of(Descriptor type, CodedInputStream in) throws IOException {
+        long bytes = OBJECT_BYTES + (long) Long.BYTES * type.toProto().getFieldCount();
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            int wireType = WireFormat.getTagWireType(tag);
+            if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {
+                throw new IOException("proto3 has no groups");
+            }
+            var field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            if (field == null || field.getLiteType().getWireType() != wireType) {
+                long length = skip(in, tag);
+                bytes += UNKNOWN_FIELD_BYTES + (field != null && field.isPackable() ? 2 * length * Long.BYTES : 0);
+            } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
+                int outerLimit = in.pushLimit(in.readRawVarint32());
+                bytes += of(field.getMessageType(), in);
+                in.popLimit(outerLimit);
+            } else {
+                long length = skip(in, tag);
+                bytes += field.isRepeated() || wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? OBJECT_BYTES : 0;
+                bytes += field.getType() == FieldDescriptor.Type.STRING ? 2 * length : 0;
+            }
+        }
+        return bytes;
+    }
+
+    private static int skip(CodedInputStream in, int tag) throws IOException {
+        int start = in.getTotalBytesRead();
+        in.skipField(tag);
+        return in.getTotalBytesRead() - start;
+    }
+}

@@ -1,0 +1,181 @@
+package io.redpoll.proto.peer;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/// Bounds the memory of all connections of a [PeerServer]. Safe for use by any thread.
+///
+/// A hostile peer cannot be told from a sentinel, so refusing new connections would let it keep sentinels out. Instead,
+/// room is made by closing a connection: one of a user that is not trusted, or else the one that holds most. If all
+/// hold
+/// little, the one of median age is closed. So the older half survives a flood, and a new one is not the next to go.
+final class PeerMemory {
+    /// The heap of a connection without calls.
+    static final int CONNECTION_BYTES = 10 << 10;
+
+    /// The heap of a call with a small message.
+    static final int CALL_BYTES = 4 << 10;
+
+    private static final int ORDINARY_BYTES_MAX = CONNECTION_BYTES + 8 * CALL_BYTES;
+
+    /// The native memory that needs no room under the ceiling.
+    private static final int NATIVE_BYTES_MIN = 4 << 20;
+
+    private final HeapAccount heap;
+    private final HeapAccount messages;
+    private final AtomicLong nativeBytes = new AtomicLong();
+
+    /// Oldest first.
+    @GuardedBy("this")
+    private final List<Usage> usages = new ArrayList<>();
+
+    /// @param bytesMax the limit for the heap; that for native memory is twice as high
+    PeerMemory(long bytesMax) {
+        heap = HeapBudget.PEERS.open(bytesMax / 5 * 4);
+        messages = HeapBudget.PEERS.open(bytesMax);
+    }
+
+    long bytesMax() {
+        return messages.bytesMax();
+    }
+
+    /// @param disconnect closes the connection to make room; called on any thread
+    synchronized Usage open(boolean isTrusted, Runnable disconnect) {
+        var usage = new Usage(isTrusted, disconnect);
+        usages.add(usage);
+        return usage;
+    }
+
+    private void makeRoom() {
+        while (isHeapFull() || isNativeFull()) {
+            var victim = takeVictim();
+            if (victim == null) {
+                return;
+            }
+            victim.disconnect.run();
+        }
+    }
+
+    private boolean isHeapFull() {
+        return heap.usedBytes() > heap.bytesMax();
+    }
+
+    private boolean isNativeFull() {
+        long bytes = nativeBytes.get();
+        return bytes > NATIVE_BYTES_MIN && (bytes > 2 * bytesMax() || !MemoryCeiling.PROCESS.hasRoom(0));
+    }
+
+    private synchronized @Nullable Usage takeVictim() {
+        Usage victim = null;
+        if (isNativeFull()) {
+            victim = largest(Usage::nativeBytes);
+        } else if (isHeapFull()) {
+            victim = largest(usage -> usage.isTrusted ? usage.heapBytes() : Long.MAX_VALUE);
+            if (victim != null && victim.isTrusted && victim.heapBytes() <= ORDINARY_BYTES_MAX) {
+                victim = usages.get(usages.size() / 2);
+            }
+        }
+        if (victim != null) {
+            victim.close();
+        }
+        return victim;
+    }
+
+    private synchronized @Nullable Usage largest(ToLongFunction<Usage> bytes) {
+        return usages.stream().max(Comparator.comparingLong(bytes)).orElse(null);
+    }
+
+    private synchronized void remove(Usage usage) {
+        usages.remove(usage);
+    }
+
+    /// The memory of one connection.
+    final class Usage {
+        private final boolean isTrusted;
+        private final Runnable disconnect;
+        private final AtomicLong messageBytes = new AtomicLong();
+        private volatile boolean isClosed;
+
+        @GuardedBy("this")
+        private long ownHeapBytes;
+
+        @GuardedBy("this")
+        private long ownNativeBytes;
+
+        private Usage(boolean isTrusted, Runnable disconnect) {
+            this.isTrusted = isTrusted;
+            this.disconnect = disconnect;
+        }
+
+        /// Charges memory that ends with the connection, or releases it if negative. May close any connection.
+        void charge(long moreHeapBytes, long moreNativeBytes) {
+            add(moreHeapBytes, moreNativeBytes);
+            if (moreHeapBytes > 0 || moreNativeBytes > 0) {
+                makeRoom();
+            }
+        }
+
+        private synchronized void add(long moreHeapBytes, long moreNativeBytes) {
+            if (!isClosed) {
+                ownHeapBytes += moreHeapBytes;
+                ownNativeBytes += moreNativeBytes;
+                heap.charge(moreHeapBytes);
+                nativeBytes.addAndGet(moreNativeBytes);
+            }
+        }
+
+        private synchronized long heapBytes() {
+            return ownHeapBytes;
+        }
+
+        private synchronized long nativeBytes() {
+            return ownNativeBytes;
+        }
+
+        /// Charges a parsed message. It stays charged until it is released, because a service may outlive the
+        /// connection.
+        boolean tryChargeMessage(long bytes) {
+            boolean fits = messages.tryCharge(bytes);
+            messageBytes.addAndGet(fits ? bytes : 0);
+            return fits;
+        }
+
+        void releaseMessage(long bytes) {
+            messages.release(bytes);
+            messageBytes.addAndGet(-bytes);
+        }
+
+        /// If messages take much memory, closes the connection that holds most of it, so that a retry finds room.
+        void makeRoomForMessages() {
+            var victim = largest(usage -> usage.messageBytes.get());
+            if (victim != null && victim.messageBytes.get() > 0 && messages.usedBytes() > bytesMax() / 8) {
+                victim.evict();
+            }
+        }
+
+        void evict() {
+            close();
+            disconnect.run();
+        }
+
+        boolean isClosed() {
+            return isClosed;
+        }
+
+        void close() {
+            synchronized (this) {
+                add(-ownHeapBytes, -ownNativeBytes);
+                isClosed = true;
+            }
+            remove(this);
+        }
+    }
+}

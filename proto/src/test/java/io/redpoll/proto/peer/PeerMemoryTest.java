@@ -1,0 +1,176 @@
+package io.redpoll.proto.peer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.rpc.BusGrpc;
+import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.DeliverySummary;
+import io.redpoll.proto.rpc.LeadRequest;
+import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.Publication;
+import io.redpoll.proto.rpc.ShardGrpc;
+import io.redpoll.testing.Await;
+import io.redpoll.testing.GrpcFrames;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.channels.ServerSocketChannel;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class PeerMemoryTest {
+    private static final String DELIVER = "redpoll.control.Bus/Deliver";
+
+    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final PeerServer server = new PeerServer(8 << 20, new PeerMemory(512 << 10));
+    private final List<Socket> sockets = new ArrayList<>();
+    private final AtomicInteger delivered = new AtomicInteger();
+    private final CompletableFuture<Boolean> mayDeliver = new CompletableFuture<>();
+    private final long usedBefore = HeapBudget.PEERS.usedBytes();
+
+    @BeforeEach
+    void offerServices() {
+        server.offer(new ShardGrpc.ShardImplBase() {}, new BusGrpc.BusImplBase() {
+            @Override
+            public StreamObserver<Publication> deliver(StreamObserver<DeliverySummary> replies) {
+                ((ServerCallStreamObserver<DeliverySummary>) replies).setOnCancelHandler(() -> {});
+                return new StreamObserver<>() {
+                    @Override
+                    public void onNext(Publication publication) {
+                        mayDeliver.join();
+                        delivered.incrementAndGet();
+                    }
+
+                    @Override
+                    public void onError(Throwable gone) {}
+
+                    @Override
+                    public void onCompleted() {}
+                };
+            }
+        });
+    }
+
+    @AfterEach
+    void allMemoryIsReleased() throws IOException {
+        mayDeliver.complete(true);
+        server.close();
+        for (var socket : sockets) {
+            socket.close();
+        }
+        Await.until("nothing is charged", () -> HeapBudget.PEERS.usedBytes() <= usedBefore);
+        loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void floodOfConnectionsSparesTheOldestAndTheNewest() throws IOException {
+        var channels = new ArrayList<Channel>();
+        for (int i = 0; i < 100; i++) {
+            channels.add(connect(new GrpcFrames()));
+        }
+        Await.until(
+                "most are closed",
+                () -> channels.stream().filter(Channel::isOpen).count() <= 41);
+        assertTrue(channels.getFirst().isOpen());
+        assertTrue(channels.getLast().isOpen());
+    }
+
+    @Test
+    void connectionWithMostCallsIsClosed() throws IOException {
+        var frames = new GrpcFrames();
+        for (int i = 0; i < 120; i++) {
+            frames.call(DELIVER);
+        }
+        assertOnlySenderIsClosed(frames);
+    }
+
+    @Test
+    void incompleteMessagesAreBounded() throws IOException {
+        var channel =
+                connect(new GrpcFrames().call(DELIVER).message(new byte[0]).prefix(8 << 20));
+        mayDeliver.complete(true);
+        Await.until("the call reads", () -> delivered.get() == 1);
+        var frames = new GrpcFrames().call(DELIVER);
+        int start = frames.toBytes().length;
+        var bytes = frames.data(new byte[7 << 20]).toBytes();
+        send(Arrays.copyOfRange(bytes, start, bytes.length));
+        Await.until("the sender is closed", () -> !channel.isOpen());
+    }
+
+    @Test
+    void messageThatExpandsTooMuchIsNotParsed() throws IOException {
+        var map = ClusterMap.newBuilder().addAllNodes(Collections.nCopies(20_000, NodeEntry.getDefaultInstance()));
+        var request = LeadRequest.newBuilder().setMap(map).build();
+        assertOnlySenderIsClosed(
+                new GrpcFrames().call("redpoll.shard.Shard/Lead").message(request.toByteArray()));
+    }
+
+    @Test
+    void onlySomeMethodsTakeLargeMessages() throws IOException {
+        var large = Publication.newBuilder()
+                .setPayload(ByteString.copyFrom(new byte[300 << 10]))
+                .build()
+                .toByteArray();
+        assertOnlySenderIsClosed(
+                new GrpcFrames().call("redpoll.shard.Shard/EndLease").message(large));
+        mayDeliver.complete(true);
+        connect(new GrpcFrames().call(DELIVER).message(large).message(large));
+        Await.until("both are delivered", () -> delivered.get() == 2);
+    }
+
+    @Test
+    void smallFramesForASlowServicePauseReading() throws IOException {
+        var channel = connect(new GrpcFrames().call(DELIVER).singleBytes(5 * 600));
+        Await.until("reading pauses", () -> !channel.config().isAutoRead());
+        mayDeliver.complete(true);
+        Await.until("all are delivered", () -> delivered.get() == 600);
+        Await.until("reading continues", () -> channel.config().isAutoRead());
+    }
+
+    private void assertOnlySenderIsClosed(GrpcFrames frames) throws IOException {
+        var other = connect(new GrpcFrames().call(DELIVER));
+        var sender = connect(frames);
+        Await.until("the sender is closed", () -> !sender.isOpen());
+        assertTrue(other.isOpen());
+    }
+
+    /// Returns the server's side of the connection.
+    private Channel connect(GrpcFrames frames) throws IOException {
+        var loopback = InetAddress.getLoopbackAddress();
+        try (var listener = ServerSocketChannel.open().bind(new InetSocketAddress(loopback, 0))) {
+            sockets.add(new Socket(loopback, listener.socket().getLocalPort()));
+            var channel = new NioSocketChannel(listener.accept());
+            loops.register(channel).addListener(registered -> server.accept(channel, right -> null, true));
+            assertEquals('+', sockets.getLast().getInputStream().read());
+            send(frames.toBytes());
+            return channel;
+        }
+    }
+
+    private void send(byte[] bytes) {
+        try {
+            sockets.getLast().getOutputStream().write(bytes);
+        } catch (IOException closed) {
+            // The tests check on the server's side whether it has closed the connection.
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package io.redpoll.testing;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/// Builds the bytes of a gRPC client that misbehaves: it ignores flow control, ends no request, and accepts no reply.
+/// The
+/// formats are those of RFC 9113 and RFC 7541.
+public final class GrpcFrames {
+    private static final int DATA = 0;
+    private static final int HEADERS = 1;
+    private static final int RST_STREAM = 3;
+    private static final int SETTINGS = 4;
+    private static final int ACK = 1;
+    private static final int END_HEADERS = 4;
+    private static final int PAYLOAD_BYTES_MAX = 16 << 10;
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private int stream;
+
+    public GrpcFrames() {
+        out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        frame(SETTINGS, 0, new byte[] {0, 4, 0, 0, 0, 0}); // the window of each stream is 0
+        frame(SETTINGS, ACK, new byte[0]);
+    }
+
+    /// Begins a call, to which the next frames belong.
+    public GrpcFrames call(String method) {
+        stream += stream == 0 ? 1 : 2;
+        var headers = header(":method", "POST")
+                + header(":scheme", "http")
+                + header(":path", "/" + method)
+                + header("content-type", "application/grpc")
+                + header("te", "trailers");
+        frame(HEADERS, END_HEADERS, headers.getBytes(StandardCharsets.US_ASCII));
+        return this;
+    }
+
+    private static String header(String name, String value) {
+        return "\0" + (char) name.length() + name + (char) value.length() + value;
+    }
+
+    public GrpcFrames message(byte[] message) {
+        return prefix(message.length).data(message);
+    }
+
+    /// Announces a message.
+    public GrpcFrames prefix(int messageBytes) {
+        return data(ByteBuffer.allocate(5).putInt(1, messageBytes).array());
+    }
+
+    public GrpcFrames data(byte[] bytes) {
+        for (int at = 0; at < bytes.length; at += PAYLOAD_BYTES_MAX) {
+            frame(DATA, 0, Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + PAYLOAD_BYTES_MAX)));
+        }
+        return this;
+    }
+
+    /// Adds frames with one zero each.
+    public GrpcFrames singleBytes(int count) {
+        for (int i = 0; i < count; i++) {
+            data(new byte[1]);
+        }
+        return this;
+    }
+
+    public void cancel() {
+        frame(RST_STREAM, 0, new byte[] {0, 0, 0, 8});
+    }
+
+    private void frame(int type, int flags, byte[] payload) {
+        out.writeBytes(ByteBuffer.allocate(9)
+                .putInt((payload.length << 8) | type)
+                .put((byte) flags)
+                .putInt(stream)
+                .array());
+        out.writeBytes(payload);
+    }
+
+    public byte[] toBytes() {
+        return out.toByteArray();
+    }
+}
