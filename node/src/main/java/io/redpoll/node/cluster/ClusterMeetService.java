@@ -32,6 +32,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -54,6 +55,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     private static final int SHARD_ID_BYTES = 20;
 
+    /// How many connections this node opens at a time because peers ask it to join.
+    private static final int INVITATIONS_MAX = 4;
+
+    private final Semaphore invitations = new Semaphore(INVITATIONS_MAX);
     private final ServingState state;
     private final ControlLink control;
     private final SentinelHosting hosting;
@@ -160,13 +165,24 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     public void join(JoinRequest request, StreamObserver<JoinReply> replies) {
         try {
             var other = new HostAndPort(request.getHost(), request.getPort());
-            var reason = isComplete(request.getMap()) ? joinWith(request.getMap(), other) : meet(other);
+            var reason = isComplete(request.getMap()) ? joinWith(request.getMap(), other) : acceptInvitation(other);
             replies.onNext(JoinReply.newBuilder()
                     .setReason(reason == null ? "" : reason)
                     .build());
             replies.onCompleted();
         } catch (InterruptedException closing) {
             replies.onError(failure(closing));
+        }
+    }
+
+    private @Nullable String acceptInvitation(HostAndPort other) throws InterruptedException {
+        if (!invitations.tryAcquire(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)) {
+            return "the node is busy with other invitations, try again";
+        }
+        try {
+            return meet(other);
+        } finally {
+            invitations.release();
         }
     }
 

@@ -98,6 +98,9 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
     public void move(MoveSlotsRequest request, StreamObserver<MoveSlotsReply> replies) {
         var reply = MoveSlotsReply.newBuilder();
         try {
+            if (!request.getSlotsList().stream().allMatch(SlotRanges::isValid)) {
+                throw CommandException.error("Invalid or out of range slot");
+            }
             var slots = SlotRanges.of(request.getSlotsList());
             var name = request.getName().isEmpty() ? SlotMigrations.newName() : request.getName();
             migrations.begin(List.of(migrations.plan(name, slots, request.getTargetId(), request.getRateMax())));

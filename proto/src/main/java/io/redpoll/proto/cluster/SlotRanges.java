@@ -34,15 +34,21 @@ public final class SlotRanges {
         return ranges;
     }
 
-    /// The slots of all ranges.
-    ///
-    /// @param ranges ranges within 0–16383
+    /// The slots of all [valid][#isValid(SlotRange)] ranges. Others are skipped, because an entry of the Raft log must
+    /// not fail when it is applied.
     public static BitSet of(List<SlotRange> ranges) {
         var slots = new BitSet(HashSlot.COUNT);
         for (var range : ranges) {
-            slots.set(range.getFirst(), range.getLast() + 1);
+            if (isValid(range)) {
+                slots.set(range.getFirst(), range.getLast() + 1);
+            }
         }
         return slots;
+    }
+
+    /// Whether a range is ascending and within 0–16383.
+    public static boolean isValid(SlotRange range) {
+        return range.getFirst() >= 0 && range.getFirst() <= range.getLast() && range.getLast() < HashSlot.COUNT;
     }
 
     /// Total number of slots in the ranges.
