@@ -56,6 +56,7 @@ public final class InternalClient implements AutoCloseable {
     /// Like [#run(int)].
     ///
     /// @return the replies, valid until the next call
+    /// @throws IllegalArgumentException if the text is not a sequence of whole commands
     public RespWriter ask(int database) throws InterruptedException {
         session.db(database);
         session.reply().truncate(0);
@@ -65,6 +66,9 @@ public final class InternalClient implements AutoCloseable {
             requests.clear();
             reader.forget();
             reader.read(from, end, requests, BATCH);
+            if (requests.count() == 0) {
+                throw new IllegalArgumentException("a command is incomplete or malformed");
+            }
             int done = dispatcher.run(session, requests);
             if (done > 0) {
                 from = requests.end(done - 1);

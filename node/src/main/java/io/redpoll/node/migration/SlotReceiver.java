@@ -9,6 +9,8 @@ import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.cluster.SlotRanges;
+import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.DeleteCopiesReply;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -50,6 +53,10 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             "the shard that gets the slot has no connected replica, or its replicas or its disk are too"
                     + " slow. CLUSTER FORGET removes a replica that will not come back";
 
+    /// The limit for the commands of all calls that have not run yet. One value may be 512 MiB or more.
+    private static final long BUFFERED_BYTES_MAX = 2_000L << 20;
+
+    private final AtomicLong bufferedBytes = new AtomicLong();
     private final DispatchContext dispatch;
     private final StaleKeyCleaner copies;
     private final Consumer<ClusterMap> maps;
@@ -167,6 +174,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// The [number of flushes][DispatchContext#flushes()] before the first key arrived.
         private long flushes;
 
+        private long ownBufferedBytes;
+
         Receiving(StreamObserver<SlotsReceived> reply) {
             this.reply = reply;
         }
@@ -200,17 +209,35 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (client != null) {
                 refuseIf(loss(dispatch.state().slots()));
             }
+            if (client != null
+                    && !data.getCommands().isEmpty()
+                    && !chargeBuffer(data.getCommands().size())) {
+                refuseIf("the target has not enough memory to receive the keys");
+            }
             if (client != null && !data.getCommands().isEmpty()) {
                 client.text()
                         .append(Unpooled.directBuffer(data.getCommands().size())
                                 .writeBytes(data.getCommands().asReadOnlyByteBuffer()));
                 if (!data.getUnfinished()) {
                     refuseIf(run(client));
+                    releaseBuffer();
                 }
             }
             if (client != null && data.getConfirm()) {
                 confirm(client);
             }
+        }
+
+        /// Returns whether the commands fit. The buffer needs room for a copy of itself, to grow and to be stored.
+        private boolean chargeBuffer(int bytes) {
+            ownBufferedBytes += bytes;
+            long total = bufferedBytes.addAndGet(bytes);
+            return total <= BUFFERED_BYTES_MAX && MemoryCeiling.PROCESS.hasRoom(total);
+        }
+
+        private void releaseBuffer() {
+            bufferedBytes.addAndGet(-ownBufferedBytes);
+            ownBufferedBytes = 0;
         }
 
         /// The reason why received keys may have been lost, so that the copy must start again; empty if none were lost.
@@ -274,6 +301,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private static String run(InternalClient writer) {
             try {
                 return firstError(writer.ask(DATABASE));
+            } catch (IllegalArgumentException malformed) {
+                return ErrorText.of(malformed);
             } catch (InterruptedException ending) {
                 Thread.currentThread().interrupt();
                 return "the node is shutting down";
@@ -305,6 +334,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         private void release() {
+            releaseBuffer();
             if (client != null) {
                 client.close();
                 client = null;

@@ -141,6 +141,21 @@ class SlotReceiverTest {
         }
     }
 
+    @Test
+    void incompleteCommandIsRefused() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            begin(cluster, channel, answers)
+                    .onNext(SlotData.newBuilder()
+                            .setCommands(ByteString.copyFromUtf8("*2\r\n"))
+                            .build());
+            var refusal = refusal(answers);
+            assertTrue(refusal.contains("incomplete"), refusal);
+            channel.shutdownNow();
+        }
+    }
+
     private static ManagedChannel channelToTarget(TwoMasterCluster cluster) {
         return PeerChannels.anonymous().to("127.0.0.1", cluster.target.port()).build();
     }
