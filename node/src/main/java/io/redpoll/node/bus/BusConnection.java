@@ -169,7 +169,7 @@ final class BusConnection {
         onThread(() -> {
             closed = true;
             disconnect();
-            outbox.clear();
+            outbox.close();
         });
     }
 

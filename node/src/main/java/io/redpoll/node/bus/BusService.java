@@ -2,20 +2,40 @@ package io.redpoll.node.bus;
 
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.pubsub.Channels;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.BusGrpc;
 import io.redpoll.proto.rpc.DeliverySummary;
 import io.redpoll.proto.rpc.Publication;
 
 /// Receives messages that other nodes publish, for the subscribers on this node.
 public final class BusService extends BusGrpc.BusImplBase {
+    private static final HeapAccount COPIES = HeapBudget.COMMANDS.open();
+
+    /// Smaller copies are not charged, so that they are never dropped.
+    private static final int CHARGED_BYTES_MIN = 16 << 10;
+
     private final Channels channels;
 
     public BusService(Channels channels) {
         this.channels = channels;
     }
 
-    /// Delivers one message to all subscribers on this node.
+    /// Delivers one message to all subscribers on this node. Drops it if the heap has no room for a copy.
     public static void take(Channels channels, Publication publication) {
+        int bytes = publication.getSerializedSize();
+        if (bytes < CHARGED_BYTES_MIN) {
+            publishCopy(channels, publication);
+        } else if (COPIES.tryCharge(bytes)) {
+            try {
+                publishCopy(channels, publication);
+            } finally {
+                COPIES.release(bytes);
+            }
+        }
+    }
+
+    private static void publishCopy(Channels channels, Publication publication) {
         var channel = publication.getChannel().toByteArray();
         var payload = publication.getPayload().toByteArray();
         if (publication.getSharded()) {

@@ -1,5 +1,6 @@
 package io.redpoll.node.bus;
 
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.Publication;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -12,34 +13,54 @@ public final class Outbox {
     /// The memory of a message besides its bytes: the object and its place in the queue.
     private static final long OVERHEAD_BYTES = 100;
 
+    /// gRPC copies a message for each receiver. From this size, the copy needs room under the ceiling.
+    private static final int LARGE_BYTES = 64 << 10;
+
     private final Queue<Publication> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong bytes = new AtomicLong();
     private final LongAdder dropped;
+    private final QueuedPublications all;
+    private volatile boolean isClosed;
 
     /// @param dropped counts the messages for which there was no room
     public Outbox(LongAdder dropped) {
+        this(dropped, QueuedPublications.PROCESS);
+    }
+
+    Outbox(LongAdder dropped, QueuedPublications all) {
         this.dropped = dropped;
+        this.all = all;
     }
 
     /// Adds a message; returns false if there is no room for it.
     public boolean offer(Publication publication) {
         long size = size(publication);
-        if (bytes.addAndGet(size) > Publications.WAITING_BYTES_MAX) {
+        long before = bytes.getAndAdd(size);
+        // With a small heap, one slow receiver must leave room for the others.
+        if (before + size > Publications.WAITING_BYTES_MAX || before > all.bytesMax() / 3 || !all.tryAdd(publication)) {
             bytes.addAndGet(-size);
             dropped.increment();
             return false;
         }
         queue.add(publication);
+        if (isClosed) {
+            clear();
+        }
         return true;
     }
 
     /// Removes the oldest message; null if there is none.
     public @Nullable Publication poll() {
-        var next = queue.poll();
-        if (next != null) {
-            bytes.addAndGet(-size(next));
+        for (var next = queue.poll(); next != null; next = queue.poll()) {
+            long size = size(next);
+            bytes.addAndGet(-size);
+            all.remove(next);
+            if (size < LARGE_BYTES || MemoryCeiling.PROCESS.hasRoom(size)) {
+                return next;
+            }
+            dropped.increment();
         }
-        return next;
+        return null;
     }
 
     boolean isEmpty() {
@@ -51,6 +72,12 @@ public final class Outbox {
         while (poll() != null) {
             dropped.increment();
         }
+    }
+
+    /// Drops all messages, including later ones. Must be called to release their memory.
+    public void close() {
+        isClosed = true;
+        clear();
     }
 
     private static long size(Publication publication) {

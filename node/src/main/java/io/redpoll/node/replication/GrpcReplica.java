@@ -291,6 +291,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
 
     private void close() {
         isClosed = true;
+        publications.close();
         var last = feed.close();
         feeds.remove(this);
         try {

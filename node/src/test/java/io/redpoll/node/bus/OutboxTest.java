@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.redpoll.proto.rpc.Publication;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class OutboxTest {
@@ -33,5 +34,20 @@ class OutboxTest {
         outbox.clear();
         assertEquals(3, dropped.sum());
         assertNull(outbox.poll());
+    }
+
+    @Test
+    void allOutboxesShareOneLimitAndAMessageCountsOnce() {
+        var all = new QueuedPublications(100_000);
+        var outboxes =
+                Stream.generate(() -> new Outbox(dropped, all)).limit(100).toList();
+        var shared = of(60_000);
+        outboxes.forEach(each -> assertTrue(each.offer(shared)));
+        var other = new Outbox(dropped, all);
+        assertFalse(other.offer(of(60_000)));
+        outboxes.forEach(Outbox::close);
+        outboxes.getFirst().offer(shared);
+        assertTrue(other.offer(of(60_000)), "a closed outbox keeps nothing");
+        other.close();
     }
 }

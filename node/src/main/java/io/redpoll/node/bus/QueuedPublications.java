@@ -1,0 +1,54 @@
+package io.redpoll.node.bus;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.rpc.Publication;
+import java.util.IdentityHashMap;
+
+/// Charges the messages in all [Outbox]es. A message that waits for many receivers is on the heap only once. Safe for
+/// any
+/// thread.
+final class QueuedPublications {
+    static final QueuedPublications PROCESS = new QueuedPublications(HeapBudget.CLIENTS.bytesMax() / 3);
+
+    /// The heap of a message besides its bytes.
+    private static final int MESSAGE_OVERHEAD_BYTES = 160;
+
+    private static final int QUEUE_ENTRY_BYTES = 24;
+
+    private final HeapAccount heap;
+
+    @GuardedBy("this")
+    private final IdentityHashMap<Publication, Integer> receiverCounts = new IdentityHashMap<>();
+
+    QueuedPublications(long bytesMax) {
+        heap = HeapBudget.CLIENTS.open(bytesMax);
+    }
+
+    long bytesMax() {
+        return heap.bytesMax();
+    }
+
+    /// Charges a message for one more receiver; returns false if it does not fit.
+    synchronized boolean tryAdd(Publication publication) {
+        boolean fits = heap.tryCharge(bytesOfEntry(publication));
+        if (fits) {
+            receiverCounts.merge(publication, 1, Integer::sum);
+        }
+        return fits;
+    }
+
+    synchronized void remove(Publication publication) {
+        receiverCounts.computeIfPresent(publication, (_, count) -> count == 1 ? null : count - 1);
+        heap.release(bytesOfEntry(publication));
+    }
+
+    @GuardedBy("this")
+    private int bytesOfEntry(Publication publication) {
+        return QUEUE_ENTRY_BYTES
+                + (receiverCounts.containsKey(publication)
+                        ? 0
+                        : MESSAGE_OVERHEAD_BYTES + publication.getSerializedSize());
+    }
+}
