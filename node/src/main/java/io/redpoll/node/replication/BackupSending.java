@@ -15,11 +15,13 @@ import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// One shard's part of a backup: waits for other snapshots and for the tool's request, takes the snapshot, and sends
 /// the file on a thread of its own.
@@ -38,6 +40,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private final ServerCallStreamObserver<BackupReply> down;
     private final Thread thread;
     private final CountDownLatch asked = new CountDownLatch(1);
+    private final CompletableFuture<@Nullable Void> finished = new CompletableFuture<>();
     private volatile boolean ended;
 
     // Used only by the sending thread.
@@ -54,7 +57,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     @Override
     public void onNext(BackupRequest message) {
-        if (message.hasPrepare() && thread.getState() == Thread.State.NEW) {
+        if (message.hasPrepare() && !ended && thread.getState() == Thread.State.NEW) {
             thread.start();
         } else if (message.hasCut()) {
             asked.countDown();
@@ -87,6 +90,17 @@ final class BackupSending implements StreamObserver<BackupRequest> {
             down.onError(Status.INTERNAL
                     .withDescription("an internal error of the node")
                     .asRuntimeException());
+        } finally {
+            finished.complete(null);
+        }
+    }
+
+    /// Runs a task as soon as the thread is not running. Called after [#end()].
+    void afterThread(Runnable task) {
+        if (thread.isAlive()) {
+            var _ = finished.thenRun(task);
+        } else {
+            task.run();
         }
     }
 

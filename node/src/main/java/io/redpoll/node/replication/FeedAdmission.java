@@ -57,6 +57,9 @@ final class FeedAdmission {
         if (hello.getNodeId().equals(identity.nodeId())) {
             return refusal("it has the ID of this node: each node needs a directory of its own (dir)");
         }
+        if (isFull()) {
+            return refusal(Feeds.TOO_MANY);
+        }
         var following = master.get();
         if (!role.isLeading() && following instanceof GrpcLink && !mayFollowReplica(hello)) {
             var leader = following.leader();
@@ -66,6 +69,10 @@ final class FeedAdmission {
                     .build();
         }
         return upstream() == null ? refusal(whyNoUpstream(following, hello, host)) : null;
+    }
+
+    private boolean isFull() {
+        return feeds.nodes().size() >= Feeds.REPLICAS_MAX;
     }
 
     /// Whether a follower may replicate from this node although this node is itself a replica.
@@ -104,13 +111,13 @@ final class FeedAdmission {
                 .build();
     }
 
-    /// Registers a follower, which the caller then starts; null if this node has just stepped down. The caller holds
-    /// the lock of the role.
+    /// Registers a follower, which the caller then starts; null if this node has just stepped down or become full.
+    /// The caller holds the lock of the role.
     @Nullable
     GrpcReplica feed(
             Hello hello, String host, ServerCallStreamObserver<LeaderMessage> down, SingleThreadEventLoop loop) {
         var upstream = upstream();
-        if (upstream == null) {
+        if (upstream == null || isFull()) {
             return null;
         }
         var term = new Feed.Term(

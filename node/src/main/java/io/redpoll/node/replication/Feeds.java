@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.consensus.Quorum;
 import io.redpoll.node.consensus.ReplicationChain;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAccumulator;
@@ -16,6 +17,11 @@ public final class Feeds {
 
     /// Small enough that the messages in progress need little of the follower's heap.
     private static final int PART_BYTES = 256 << 10;
+
+    /// The most replicas of each protocol. Each may have a thread, and a megabyte of unsent output.
+    static final int REPLICAS_MAX = Math.clamp(HeapBudget.PEERS.bytesMax() / (512 << 10), 8, 128);
+
+    static final String TOO_MANY = "max number of replicas reached";
 
     private final List<Replica> feeds = new CopyOnWriteArrayList<>();
     private final Quorum quorum = new Quorum();

@@ -1,9 +1,12 @@
 package io.redpoll.node.replication;
 
+import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.peer.PeerConnection;
 import io.redpoll.proto.peer.Right;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.LeaderMessage;
@@ -12,6 +15,7 @@ import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.proto.rpc.StandbyHeartbeat;
 import io.redpoll.proto.rpc.StandbyRequest;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Accepts the streams of followers: each gets a [GrpcReplica], or a refusal. Called on the event loop of the
@@ -19,9 +23,18 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     /// How many bytes gRPC buffers before a feed has to wait: several parts of a large value, so that one part is sent
     /// while the next one is prepared.
-    private static final int UNDER_WAY_BYTES = 1 << 20;
+    private static final int UNDER_WAY_BYTES = (int) Math.min(1 << 20, HeapBudget.PEERS.bytesMax() / 16);
+
+    /// Further streams get gRPC's default of 32 KiB, because small messages take several times their size on the heap.
+    private static final int LARGE_BUFFERS_MAX = 4;
+
+    /// The limit for a host and a node ID, which appear in INFO and in the log.
+    private static final int NAME_LENGTH_MAX = 255;
 
     private final ShardMember member;
+
+    /// Includes the streams whose feed has ended, as long as they have unsent output.
+    private final AtomicInteger streamCount = new AtomicInteger();
 
     public ReplicationGrpcService(ShardMember member) {
         this.member = member;
@@ -30,11 +43,20 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
     @Override
     public StreamObserver<FollowerMessage> stream(StreamObserver<LeaderMessage> observer) {
         var down = (ServerCallStreamObserver<LeaderMessage>) observer;
+        int count = streamCount.incrementAndGet();
+        Context.current().addListener(over -> streamCount.decrementAndGet(), Runnable::run);
         var up = new Up(down, PeerConnection.current());
-        down.setOnReadyThreshold(UNDER_WAY_BYTES);
+        if (count <= LARGE_BUFFERS_MAX) {
+            down.setOnReadyThreshold(UNDER_WAY_BYTES);
+        }
         // With a handler, sending to a follower that has disconnected is not an error.
         down.setOnCancelHandler(up::gone);
         down.setOnReadyHandler(up::ready);
+        if (count > 2 * Feeds.REPLICAS_MAX) {
+            up.hasHello = true;
+            down.onError(
+                    Status.RESOURCE_EXHAUSTED.withDescription(Feeds.TOO_MANY).asRuntimeException());
+        }
         return up;
     }
 
@@ -85,6 +107,10 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
 
         private void begin(Hello hello) {
             var host = hello.getHost().isEmpty() ? peer.host() : hello.getHost();
+            if (host.length() > NAME_LENGTH_MAX || hello.getNodeId().length() > NAME_LENGTH_MAX) {
+                refuse(member.refusal("its host or its ID is too long"));
+                return;
+            }
             var denial = claimsMembership(hello) ? peer.user().refusal(Right.CLUSTER) : null;
             var refusal = denial == null ? member.admit(hello, host) : member.refusal(denial);
             var admitted = refusal == null ? member.feed(hello, host, down, peer.eventLoop()) : null;

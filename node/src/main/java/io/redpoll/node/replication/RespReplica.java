@@ -120,7 +120,11 @@ final class RespReplica implements Replica {
 
     /// Begins to send all data.
     void start() {
-        thread.start();
+        if (home.fullSyncPermits().tryAcquire()) {
+            thread.start();
+        } else {
+            end("too many full resynchronizations at the same time");
+        }
     }
 
     /// Continues from the replica's offset.
@@ -145,6 +149,8 @@ final class RespReplica implements Replica {
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "The full resynchronization of " + name() + " failed", e);
             end("an internal error of the leader");
+        } finally {
+            home.fullSyncPermits().release();
         }
     }
 

@@ -1,6 +1,7 @@
 package io.redpoll.node.replication;
 
 import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.recovery.Saver;
@@ -10,6 +11,7 @@ import io.redpoll.proto.time.MonotonicClock;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.logging.Level;
@@ -23,6 +25,10 @@ public final class RespReplicas implements AutoCloseable {
     private static final int ID_BYTES = 20;
     private static final byte[] PING = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
 
+    /// Each full resynchronization has a thread and a temporary file, which may outlive the connection.
+    static final int FULL_SYNCS_MAX = 16;
+
+    private final Semaphore fullSyncPermits = new Semaphore(FULL_SYNCS_MAX);
     private final Feeds feeds;
     private final LocalData data;
     private final Supplier<ReplicationConfig> config;
@@ -51,6 +57,10 @@ public final class RespReplicas implements AutoCloseable {
 
     Feeds feeds() {
         return feeds;
+    }
+
+    Semaphore fullSyncPermits() {
+        return fullSyncPermits;
     }
 
     MonotonicClock time() {
@@ -99,6 +109,9 @@ public final class RespReplicas implements AutoCloseable {
     /// Turns the client's connection into a replication stream. Replies to earlier commands are sent first,
     /// because everything after them is replication data.
     private RespReplica begin(Session session, RespReplica replica) {
+        if (all().size() >= Feeds.REPLICAS_MAX) {
+            throw CommandException.error(Feeds.TOO_MANY);
+        }
         var before = session.reply().take();
         if (before != null) {
             session.connection().push(before, () -> {});

@@ -25,6 +25,8 @@ public final class WatchingSentinels {
     /// The maximum number of sentinels to remember. No real setup has more, so further ones would be an attack.
     private static final int COUNT_MAX = 64;
 
+    private static final int HOST_LENGTH_MAX = 255;
+
     private record Address(String host, int port) {}
 
     private record Heard(Stream stream, long atNs) {}
@@ -75,7 +77,8 @@ public final class WatchingSentinels {
     void heard(Stream stream, StatusRequest request) {
         var address = new Address(
                 request.getSentinel().getHost(), request.getSentinel().getPort());
-        if (sentinels.size() < COUNT_MAX || sentinels.containsKey(address)) {
+        if (address.host().length() <= HOST_LENGTH_MAX
+                && (sentinels.size() < COUNT_MAX || sentinels.containsKey(address))) {
             sentinels.put(address, new Heard(stream, clock.nowNs()));
         }
     }

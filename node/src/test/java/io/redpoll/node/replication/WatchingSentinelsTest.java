@@ -90,4 +90,13 @@ class WatchingSentinelsTest {
     void handOverFailsAtOnceWithoutSentinels() throws Exception {
         assertEquals("no sentinel is connected to this node", handOver().getReason());
     }
+
+    @Test
+    void sentinelWithAnOverlongHostIsNotRemembered() {
+        var sentinel = SentinelEntry.newBuilder().setHost("x".repeat(256));
+        sentinels.heard(
+                stream(1, () -> {}),
+                StatusRequest.newBuilder().setSentinel(sentinel).build());
+        assertTrue(sentinels.isEmpty());
+    }
 }

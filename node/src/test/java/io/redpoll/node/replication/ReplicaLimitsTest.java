@@ -1,0 +1,103 @@
+package io.redpoll.node.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.redpoll.node.TestPeer;
+import io.redpoll.node.TestServers;
+import io.redpoll.proto.rpc.BackupGrpc;
+import io.redpoll.proto.rpc.BackupRequest;
+import io.redpoll.proto.rpc.FollowerMessage;
+import io.redpoll.proto.rpc.Hello;
+import io.redpoll.proto.rpc.PrepareCut;
+import io.redpoll.proto.rpc.ReplicationGrpc;
+import io.redpoll.testing.Await;
+import io.redpoll.testing.RespClient;
+import java.util.ArrayList;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Test;
+
+class ReplicaLimitsTest {
+    private static final BackupRequest PREPARE = BackupRequest.newBuilder()
+            .setPrepare(PrepareCut.getDefaultInstance())
+            .build();
+
+    @Test
+    void backupsAreLimited() throws Exception {
+        try (var node = TestServers.start();
+                var tool = new TestPeer(node.port())) {
+            try (var hostile = new TestPeer(node.port())) {
+                Await.until("a backup is refused", () -> {
+                    try {
+                        return BackupGrpc.newBlockingV2Stub(hostile.channel)
+                                        .snapshot()
+                                        .read(50, TimeUnit.MILLISECONDS)
+                                != null;
+                    } catch (TimeoutException admitted) {
+                        return false;
+                    } catch (StatusException refused) {
+                        return refused.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED;
+                    }
+                });
+            }
+            Await.until("there is room again", () -> prepareBackup(tool));
+        }
+    }
+
+    /// Other snapshots wait from now on.
+    private static boolean prepareBackup(TestPeer tool) throws InterruptedException, StatusException {
+        var call = BackupGrpc.newBlockingV2Stub(tool.channel).snapshot();
+        call.write(PREPARE);
+        return Objects.requireNonNull(call.read()).hasReady();
+    }
+
+    @Test
+    void waitingFullSyncsAreLimited() throws Exception {
+        var replicas = new ArrayList<RespClient>();
+        try (var node = TestServers.start();
+                var tool = new TestPeer(node.port());
+                var client = new RespClient(node.port())) {
+            assertTrue(prepareBackup(tool));
+            while (replicas.size() < RespReplicas.FULL_SYNCS_MAX) {
+                replicas.add(new RespClient(node.port()));
+                replicas.getLast().send("PSYNC ? -1");
+            }
+            Await.info(client, "stats", "sync_full:" + replicas.size());
+            client.send("PSYNC ? -1");
+            assertEquals("(closed)", client.read());
+        } finally {
+            for (var replica : replicas) {
+                replica.close();
+            }
+        }
+    }
+
+    @Test
+    void replicationStreamsAreLimited() throws Exception {
+        try (var node = TestServers.start();
+                var hostile = new TestPeer(node.port());
+                var other = new TestPeer(node.port());
+                var client = new RespClient(node.port())) {
+            assertTrue(prepareBackup(other));
+            for (int i = 0; i < Feeds.REPLICAS_MAX; i++) {
+                ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(i));
+            }
+            Await.info(client, "replication", "connected_slaves:" + Feeds.REPLICAS_MAX);
+            var excess = ReplicationGrpc.newBlockingV2Stub(other.channel).stream();
+            excess.write(hello(Feeds.REPLICAS_MAX));
+            assertEquals(
+                    Feeds.TOO_MANY,
+                    Objects.requireNonNull(excess.read()).getRefusal().getReason());
+        }
+    }
+
+    private static FollowerMessage hello(int number) {
+        return FollowerMessage.newBuilder()
+                .setHello(Hello.newBuilder().setNodeId("%040d".formatted(number)))
+                .build();
+    }
+}
