@@ -31,7 +31,8 @@ class CacheContainerTest {
     /// What the allocator may keep without data.
     private static final long EMPTY_BYTES_MAX = 20 << 20;
 
-    private final int minutes = Integer.getInteger("cache.minutes", Tier.current().pick(0, 0, 20));
+    private final int minutes =
+            Integer.getInteger("cache.minutes", Tier.current().pick(0, 0, 20));
     private final Random random = new Random(Seed.get());
 
     @Test

@@ -1,6 +1,7 @@
 package io.redpoll.chaos.container;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;

@@ -398,8 +398,8 @@ public final class Call implements Arguments {
     public void expectReply(long bytes, long elements) {
         if (bytes > REPLY_ON_LOOP_BYTES_MAX) {
             expectBytes(bytes);
-            memory.reserve(command.isWrite ? 2 * bytes : 0); // the elements may also go to a key or the journal
             session.reserveReply(bytes + elements * REPLY_BYTES_FOR_AN_ELEMENT);
+            memory.reserve(command.isWrite ? 2 * bytes : 0); // the elements may also go to a key or the journal
         }
     }
 

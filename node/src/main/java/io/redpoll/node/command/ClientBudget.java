@@ -1,11 +1,11 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.HeapAccount;
 import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -41,7 +41,7 @@ public final class ClientBudget {
     private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
     /// So far above the ceiling, there is no time to wait until other event loops have closed their clients.
-    private static final int EMERGENCY_BYTES = 8 << 20;
+    private static final int EMERGENCY_BYTES = 4 << 20;
 
     /// Memory that a replica may use without being counted, in addition to its output, which has its own
     /// limits. Replicas need little else.
@@ -182,7 +182,7 @@ public final class ClientBudget {
     /// @param bytes the new size of the reply
     public boolean takesReply(Session session, long bytes) {
         long buffers = PlatformDependent.usedDirectMemory() + bytes;
-        
+
         long configured = session.isNoEvict() ? 0 : limits.clientMemoryMax();
         boolean isConfigured = configured > 0 && buffers > configured;
         if (hasRoom(bytes) && !isConfigured) {
@@ -201,7 +201,7 @@ public final class ClientBudget {
     /// Whether a command may allocate this much off-heap memory, on top of what is in use, within the buffer limit.
     boolean hasRoom(long bytes) {
         return PlatformDependent.usedDirectMemory() + bytes <= limits.clientBuffersMax()
-                && MemoryCeiling.PROCESS.hasRoom(bytes);
+                && bytes <= MemoryCeiling.PROCESS.unreservedBytes();
     }
 
     /// The limit for the clients' buffers, which is lower if the process is short of memory. Connections that hold
@@ -210,7 +210,7 @@ public final class ClientBudget {
         var ceiling = MemoryCeiling.PROCESS;
         long max = limits.clientBuffersMax();
         long least = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.count());
-        return Math.clamp(usedBytes + ceiling.roomBytes() - ceiling.bytes() / 16, least, max);
+        return Math.clamp(usedBytes + ceiling.unreservedBytes() - ceiling.bytes() / 16, least, max);
     }
 
     /// Notes that a connection keeps more bytes of requests or replies. May close any client, also this one.

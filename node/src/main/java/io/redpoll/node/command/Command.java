@@ -49,6 +49,11 @@ public final class Command {
     /// Whether it may change keys: journalled, and refused by a replica.
     public final boolean isWrite;
 
+    /// Whether it may need memory for data. Unlike [Flag#GROWS], that includes commands such as RENAME and EXPIRE,
+    /// which
+    /// Redis allows above `maxmemory`.
+    public final boolean mayAddData;
+
     /// Whether it uses keys that are not among its arguments.
     public final boolean looksElsewhere;
 
@@ -78,6 +83,7 @@ public final class Command {
         this.hasMovableKeys = layout.isMovable();
         this.isRead = declared.isRead;
         this.isWrite = declared.isWrite;
+        this.mayAddData = isWrite && declared.accesses().stream().anyMatch(KeyAccess::addsData);
         this.looksElsewhere = declared.looksElsewhere;
         this.keys = new KeyFinder(layout.specs(), declared.accesses());
     }

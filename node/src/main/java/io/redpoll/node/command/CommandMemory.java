@@ -67,7 +67,9 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if it has none
     public void require(long bytes) {
-        if (!MemoryCeiling.PROCESS.hasRoom(bytes) && !call.isFromServer()) {
+        var ceiling = MemoryCeiling.PROCESS;
+        long room = bytes > UNRESERVED_BYTES_MAX ? ceiling.unreservedBytes() + reservedBytes : ceiling.roomBytes();
+        if (bytes > room && !call.isFromServer()) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }
@@ -75,7 +77,9 @@ public final class CommandMemory {
     private void acquire(BooleanSupplier attempt, boolean mayFitLater) {
         var session = call.session();
         for (int retries = 0; !attempt.getAsBoolean(); retries++) {
-            if (mayFitLater && call.command().mayMoveToWorker() && call.command().hasKeys()) {
+            if (mayFitLater
+                    && call.command().mayMoveToWorker()
+                    && call.command().hasKeys()) {
                 call.expect(Long.MAX_VALUE);
             }
             if (!mayFitLater || !session.isOffloaded() || session.isQueueing() || retries == RETRIES) {

@@ -46,7 +46,11 @@ public enum KeyAccess {
 
     /// Whether the command changes stored data, which needs the permission to write the key.
     public boolean changesData() {
-        return words.contains("insert") || words.contains("update") || words.contains("delete");
+        return addsData() || words.contains("delete");
+    }
+
+    boolean addsData() {
+        return words.contains("insert") || words.contains("update");
     }
 
     /// As COMMAND INFO spells it.

@@ -1,7 +1,7 @@
 package io.redpoll.node.config;
 
-import io.redpoll.proto.process.MemoryCeiling;
 import com.sun.management.OperatingSystemMXBean;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
 

@@ -10,6 +10,8 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.FieldNames;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.resp.RespWriter;
 
 /// Writes the changes of commands to the journal: each command as a record, or all commands of a transaction as one.
@@ -22,13 +24,11 @@ final class CommandJournaller {
     /// replicas and files need memory for all of it.
     private static final long GROUP_BYTES_MAX = 512L << 20;
 
-    /// A record up to this size always finds room, so that deleting keys works in a full process.
-    private static final int SMALL_GROUP_BYTES_MAX = 256 << 10;
-
     private final Journal journal;
     private final long groupBytesMax;
     private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
     private final RespWriter group = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final MemoryReservation groupRoom = new MemoryReservation(MemoryCeiling.PROCESS);
     private boolean grouping;
     private int groupDb;
     private int selectedDb;
@@ -161,8 +161,9 @@ final class CommandJournaller {
         if (bytes > groupBytesMax) {
             throw CommandException.TRANSACTION_TOO_LONG;
         }
-        if (bytes > SMALL_GROUP_BYTES_MAX) {
-            call.memory().require(2 * bytes); // for the journal's copy; a replica needs two
+        // For the journal's copy of the record. A replica needs two.
+        if (!groupRoom.tryGrow(2 * bytes) && !call.isFromServer()) {
+            throw CommandException.NEEDS_TOO_MUCH;
         }
     }
 
@@ -183,6 +184,7 @@ final class CommandJournaller {
         }
         long position = append(groupDb, groupSlot, groupCount, group.address(), group.size());
         group.clear();
+        groupRoom.close();
         return position;
     }
 }

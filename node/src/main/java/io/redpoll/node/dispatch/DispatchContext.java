@@ -1,6 +1,5 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
@@ -8,6 +7,7 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.pubsub.KeyChangeListeners;
+import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import java.util.Objects;

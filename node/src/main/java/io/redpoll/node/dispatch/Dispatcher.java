@@ -562,7 +562,7 @@ public final class Dispatcher implements Runner {
     ///
     /// @throws CommandException if there is no memory for a write that may need some
     private void makeRoom(Command command, Session session) {
-        makeRoom(command.isWrite && command.has(Flag.GROWS), session);
+        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (command.mayAddData && isShort(session)), session);
         if (!hasRoom && command.group() == Group.SCRIPTING && memory.isWorthWaiting()) {
             throw Route.MEMORY_IS_SHORT;
         }
@@ -571,7 +571,7 @@ public final class Dispatcher implements Runner {
     /// @param grows whether the command needs memory, so that it is refused if none can be freed
     void makeRoom(boolean grows, Session session) {
         hasRoom = true;
-        boolean isShort = memory.isShort() && session.caller() == Caller.CLIENT;
+        boolean isShort = isShort(session);
         if (!keyspace.isOverLimit() && !isShort) {
             return;
         }
@@ -589,6 +589,10 @@ public final class Dispatcher implements Runner {
                     ? others.refusal()
                     : CommandException.OUT_OF_MEMORY;
         }
+    }
+
+    private boolean isShort(Session session) {
+        return memory.isShort() && session.caller() == Caller.CLIENT;
     }
 
     /// Runs a handler with the locks held, then records what it changed.

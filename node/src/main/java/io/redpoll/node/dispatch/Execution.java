@@ -1,6 +1,5 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -12,6 +11,7 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.pubsub.Invalidator;
+import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.FieldNames;
@@ -110,6 +110,9 @@ final class Execution implements KeyChangeListener {
         recorder.requireRoom(call);
         if (call.command().has(Flag.GROWS) && keyspace.exceeds(groupCeilingBytes, 0) && !call.isFromServer()) {
             throw CommandException.OUT_OF_MEMORY;
+        }
+        if (call.command().mayAddData) {
+            call.memory().require(0);
         }
         run(call, slot, start, length, nowMs);
     }

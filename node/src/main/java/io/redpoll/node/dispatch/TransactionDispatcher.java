@@ -1,6 +1,5 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.node.pubsub.Notifications;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
@@ -12,6 +11,7 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.User;
+import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Slice;

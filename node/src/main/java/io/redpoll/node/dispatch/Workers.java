@@ -1,8 +1,8 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.node.command.ClientBudget;
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.command.Call;
+import io.redpoll.node.command.ClientBudget;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Session;

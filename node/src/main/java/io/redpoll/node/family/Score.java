@@ -1,9 +1,9 @@
 package io.redpoll.node.family;
 
-import io.redpoll.node.store.SortedSets;
 import static io.redpoll.node.command.CommandException.NOT_A_FLOAT;
 
 import io.redpoll.node.command.Call;
+import io.redpoll.node.store.SortedSets;
 import io.redpoll.proto.bytes.Doubles;
 import io.redpoll.proto.bytes.Slice;
 

@@ -10,6 +10,7 @@ import io.redpoll.node.store.StreamGroup;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,11 @@ final class StreamDelivery {
     /// The cost of adding an entry to the reply, marking it as pending and journalling it, in the steps of
     /// `Call.expect`.
     static final int STEPS_TO_DELIVER = 10;
+
+    /// About the memory of a pending entry and its records, without names.
+    private static final int ENTRY_BYTES = 400;
+
+    private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
     private final Call call;
     private final Streams stream;
@@ -50,6 +56,22 @@ final class StreamDelivery {
         if (group.consumer(name) == null) {
             call.requireMemory(name.length());
         }
+    }
+
+    /// Reserves the memory to claim this many entries. Call it before the command changes anything.
+    void reserve(long entries) {
+        call.memory().reserve(entries * bytesPerClaim());
+    }
+
+    /// The journal repeats all names for each claimed entry, and holds that text twice.
+    private long bytesPerClaim() {
+        return ENTRY_BYTES + 2L * (key.length() + (long) group.name().length() + name.length());
+    }
+
+    /// Whether a read must end early, because the process has no room for the records of more entries.
+    private boolean lacksRoom(int entries) {
+        long bytes = entries * bytesPerClaim();
+        return bytes > UNCHECKED_BYTES_MAX && bytes > MemoryCeiling.PROCESS.unreservedBytes() && !call.isFromServer();
     }
 
     /// The consumer, created if necessary.
@@ -97,6 +119,9 @@ final class StreamDelivery {
         int mark = reply.size();
         int claimed = 0;
         for (var pending : idle.oldestFirst()) {
+            if (lacksRoom(claimed)) {
+                break;
+            }
             var entry = stream.entries(pending.id(), pending.id());
             entry.next();
             replyWithDelivery(entry, nowMs - pending.deliveredMs(), pending.count());
@@ -135,7 +160,7 @@ final class StreamDelivery {
         var from = group.last().next();
         int shown = 0;
         var entries = stream.entries(from, StreamId.MAX);
-        while ((count == 0 || shown < count) && entries.next()) {
+        while ((count == 0 || shown < count) && !lacksRoom(shown) && entries.next()) {
             if (showsDelivery) {
                 replyWithDelivery(entries, 0, 0);
             } else {
@@ -180,7 +205,7 @@ final class StreamDelivery {
         int mark = reply.size();
         int shown = 0;
         var pending = stream.groups().pending(reader, after.equals(StreamId.MAX) ? after : after.next());
-        while (!after.equals(StreamId.MAX) && (count == 0 || shown < count) && pending.next()) {
+        while (!after.equals(StreamId.MAX) && (count == 0 || shown < count) && !lacksRoom(shown) && pending.next()) {
             var entry = stream.entries(pending.id(), pending.id());
             if (entry.next()) {
                 StreamIds.reply(reply, entry);

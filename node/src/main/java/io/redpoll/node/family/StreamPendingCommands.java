@@ -145,6 +145,7 @@ public final class StreamPendingCommands implements Family {
         var asked = new Claim(call, stream.nowMs());
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
+        delivery.reserve(call.count());
         delivery.createConsumer();
         boolean isLastSet = asked.lastId.isAfter(group.last());
         if (isLastSet) {
@@ -326,6 +327,7 @@ public final class StreamPendingCommands implements Family {
         call.expect(StreamDelivery.STEPS_TO_DELIVER * Math.min(count, group.pendingCount()));
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
+        delivery.reserve(Math.min(count, group.pendingCount()));
         delivery.createConsumer();
         var deleted = new ArrayList<StreamId>();
         long nowMs = stream.nowMs();

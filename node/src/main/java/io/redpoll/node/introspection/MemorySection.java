@@ -1,7 +1,5 @@
 package io.redpoll.node.introspection;
 
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
@@ -9,6 +7,8 @@ import io.redpoll.node.scripting.Functions;
 import io.redpoll.node.scripting.ScriptCache;
 import io.redpoll.node.store.Defragmenter;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.Locale;
 
 /// INFO memory, from [MemoryFacts].
@@ -83,8 +83,7 @@ public final class MemorySection implements InfoSection {
     }
 
     private void writeScripts(InfoLines to) {
-        long ofFunctions =
-                functions.textBytes();
+        long ofFunctions = functions.textBytes();
         to.line("used_memory_lua", 0)
                 .line("used_memory_vm_eval", 0)
                 .line("used_memory_lua_human", "0B")

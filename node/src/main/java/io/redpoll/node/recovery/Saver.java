@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -85,6 +86,9 @@ public final class Saver implements AutoCloseable {
     private final ServingState state;
     private final ExecutorService background = Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().name("save").daemon().factory());
+
+    /// Whether a thread waits to begin a scheduled save. It goes on waiting if the save is cancelled.
+    private final AtomicBoolean isAwaitingTurn = new AtomicBoolean();
 
     private volatile boolean running;
     private volatile boolean scheduled;
@@ -183,12 +187,14 @@ public final class Saver implements AutoCloseable {
 
     /// Saves in the background once no other snapshot is being made.
     public void schedule() {
-        if (scheduled) {
+        scheduled = true;
+        if (isAwaitingTurn.getAndSet(true)) {
             return;
         }
-        scheduled = true;
         background.execute(() -> {
-            if (!awaitTurn()) {
+            boolean hasTurn = awaitTurn();
+            isAwaitingTurn.set(false);
+            if (!hasTurn) {
                 scheduled = false;
             } else if (scheduled) {
                 saveInTurn(() -> {});

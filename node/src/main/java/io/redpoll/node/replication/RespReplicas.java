@@ -5,6 +5,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.recovery.Saver;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.time.MonotonicClock;
@@ -173,10 +174,12 @@ public final class RespReplicas implements AutoCloseable {
         }
     }
 
-    /// As in Redis, published messages are part of the stream.
+    /// As in Redis, published messages are part of the stream. They are dropped if the process has no room.
     void published(Publication publication) {
         var current = stream;
-        if (current == null || current.isUnused()) {
+        if (current == null
+                || current.isUnused()
+                || !MemoryCeiling.PROCESS.hasRoom(2L * publication.getPayload().size())) {
             return;
         }
         var command = new RespWriter(ByteBufAllocator.DEFAULT);

@@ -1,12 +1,13 @@
 package io.redpoll.node.scripting;
 
-import io.redpoll.proto.process.MemoryCeiling;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaString;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -14,6 +15,7 @@ import java.util.Arrays;
 /// The buffer for the arguments of a command that a script calls. Used by one thread.
 final class CommandArguments {
     private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final MemoryReservation room = new MemoryReservation(MemoryCeiling.PROCESS);
     private Slice[] slices = new Slice[16];
     private int[] offsets = new int[16];
 
@@ -22,7 +24,7 @@ final class CommandArguments {
             if (bytes > Slice.VALUE_BYTES_MAX) {
                 throw CommandException.TEXT_TOO_LONG;
             }
-            if (!MemoryCeiling.PROCESS.hasRoom(2 * bytes)) {
+            if (!room.tryRenew(bytes)) {
                 throw CommandException.NEEDS_TOO_MUCH;
             }
         });
@@ -46,6 +48,7 @@ final class CommandArguments {
                 }
             }
         }
+        room.close();
         offsets[count] = text.size();
         for (int i = 0; i < count; i++) {
             slices[i].point(text.address() + offsets[i], offsets[i + 1] - offsets[i]);
@@ -59,6 +62,7 @@ final class CommandArguments {
     }
 
     void clear() {
+        room.close();
         text.clear();
     }
 

@@ -1,8 +1,8 @@
 package io.redpoll.node.scripting;
 
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -67,7 +67,7 @@ public final class Functions {
                 return;
             }
             change(List.of(largest.get().unloaded()), List.of(), true);
-            }
+        }
     }
 
     private void updateAccount() {
@@ -146,7 +146,9 @@ public final class Functions {
 
     /// The total size of the [#texts()].
     public long textBytes() {
-        return libraries().stream().mapToLong(library -> library.code().length()).sum();
+        return libraries().stream()
+                .mapToLong(library -> library.code().length())
+                .sum();
     }
 
     /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them.

@@ -1,14 +1,13 @@
 package io.redpoll.node.scripting;
 
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.HeapAccount;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.redpoll.lua.LuaCode;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;

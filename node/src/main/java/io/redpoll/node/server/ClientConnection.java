@@ -1,6 +1,5 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.ClientBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -11,6 +10,7 @@ import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.unix.UnixChannel;
 import io.netty.handler.ssl.SslHandler;
+import io.redpoll.node.command.ClientBudget;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Connection;
 import io.redpoll.node.command.ReplyGate;

@@ -1,9 +1,9 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.memory.NativeHeap;
-import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.memory.NativeHeap;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
@@ -86,7 +86,9 @@ public final class Defragmenter implements AutoCloseable {
         keyspace.evictionLimit().countFreeSpace();
         wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
         boolean hasMoreWaste = wasteBytes() - wasteLeftBytes >= config.defrag().ignoreBytes();
-        if (sleeps && (hasMoreWaste || MemoryCeiling.PROCESS.isNear() || System.nanoTime() - sleepsUntilNs >= 0) && isDue()) {
+        if (sleeps
+                && (hasMoreWaste || MemoryCeiling.PROCESS.isNear() || System.nanoTime() - sleepsUntilNs >= 0)
+                && isDue()) {
             LockSupport.unpark(thread);
         }
     }
@@ -180,7 +182,8 @@ public final class Defragmenter implements AutoCloseable {
         if (worked < WORK_NS) {
             return;
         }
-        int percent = isUrgent() ? 100 : config.defrag().effortPercent(slab.used(), slab.reserved(), config.maxmemoryBytes());
+        int percent =
+                isUrgent() ? 100 : config.defrag().effortPercent(slab.used(), slab.reserved(), config.maxmemoryBytes());
         var before = statistics;
         statistics = new Statistics(
                 percent,

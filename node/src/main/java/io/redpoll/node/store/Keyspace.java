@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.memory.Slab;
@@ -193,10 +192,9 @@ public final class Keyspace {
         return Math.min(doubled, PROCESS_LIMIT.dataBytesMaxWithinCommand());
     }
 
-    /// Whether this many more bytes would exceed a [ceiling][#ceilingBytes()], or that of the process. Needs no lock.
+    /// Whether this many more bytes would exceed a [ceiling][#ceilingBytes()]. Needs no lock.
     public boolean exceeds(long ceilingBytes, long moreBytes) {
-        return (ceilingBytes != Long.MAX_VALUE && isAbove(ceilingBytes, slab.used() + moreBytes))
-                || !MemoryCeiling.PROCESS.hasRoom(moreBytes);
+        return ceilingBytes != Long.MAX_VALUE && isAbove(ceilingBytes, slab.used() + moreBytes);
     }
 
     /// Whether memory use exceeds the limit. Memory that is being freed in the background counts as free.

@@ -1,11 +1,11 @@
 package io.redpoll.node.store;
 
-import org.jspecify.annotations.Nullable;
 import io.redpoll.proto.bytes.Doubles;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
 
 /// A small sorted set in Redis's packed format: a listpack of members in order, each followed by its score. A score
 /// without a fraction is a number, any other is text.

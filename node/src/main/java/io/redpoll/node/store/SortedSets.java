@@ -1,11 +1,11 @@
 package io.redpoll.node.store;
 
-import org.jspecify.annotations.Nullable;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Doubles;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import org.jspecify.annotations.Nullable;
 
 /// Sorted sets: members in the order of their scores, and of their bytes if scores are equal. One is opened at a time:
 /// [#open(Slice)] opens it for reading, [#claim(Slice)] for changes. The other methods apply to the opened one.

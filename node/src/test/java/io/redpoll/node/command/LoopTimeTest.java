@@ -1,7 +1,5 @@
 package io.redpoll.node.command;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,6 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// No command on keys occupies an event loop for long, whatever its arguments and data are, because long ones run on a
 /// worker thread. The calls are generated from the syntax of all commands.
@@ -167,7 +167,8 @@ class LoopTimeTest {
                     .findFirst()
                     .orElseThrow();
 
-            long tookNs = withoutReplies(peer, loop, () -> peer.sendInline(requests.replace("@", "n".repeat(60_000) + "x17")));
+            long tookNs = withoutReplies(
+                    peer, loop, () -> peer.sendInline(requests.replace("@", "n".repeat(60_000) + "x17")));
 
             assertTrue(subscriber.read().endsWith("x17, $set]"));
             assertTrue(tookNs < ONCE_NS_MAX, tookNs + " ns");

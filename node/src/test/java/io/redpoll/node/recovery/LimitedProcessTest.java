@@ -58,6 +58,21 @@ class LimitedProcessTest {
     }
 
     @Test
+    void writesThatRedisAllowsAboveMaxmemoryStopAtTheCeiling() throws IOException {
+        client.ask("SELECT 1");
+        client.ask("EVAL \"for i = 0, 1999 do redis.call('SET', i, 1) end\" 0");
+
+        var reply = "+OK";
+        for (int i = 0; i < 2_000 && reply.equals("+OK"); i++) {
+            reply = client.ask("RENAME " + i + " " + "n".repeat(200_000) + i);
+        }
+
+        assertTrue(reply.startsWith("-OOM"), reply);
+        client.ask("FLUSHDB");
+        client.ask("SELECT 0");
+    }
+
+    @Test
     void clientsThatQuitWithoutReadingCountTowardsTheLimits() throws IOException {
         client.ask("SETRANGE large 9000000 x");
 
@@ -71,6 +86,9 @@ class LimitedProcessTest {
     @ValueSource(
             strings = {
                 "for i = 1, 400 do redis.call('SET', 'k', s) end",
+                "for i = 1, 400 do redis.call('XADD', 'k', i, 'f', 'v') end redis.call('XGROUP', 'CREATE', 'k', 'g', 0)"
+                        + " redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', 'k', '>')"
+                        + " redis.call('XAUTOCLAIM', 'k', 'g', s, 0, 0, 'COUNT', 400)",
                 "for i = 1, 400 do t[i] = s end redis.call('EXISTS', unpack(t))",
                 "redis.call('SADD', 'k', s) for i = 1, 3 do t[i] = redis.call('SRANDMEMBER', 'k', -30) end"
             })

@@ -78,7 +78,8 @@ public final class NodeProcess implements AutoCloseable {
                 "127.0.0.1");
     }
 
-    /// Starts a node as `bin/launch` does in a container with this memory limit. Nothing kills the node at the limit, so
+    /// Starts a node as `bin/launch` does in a container with this memory limit. Nothing kills the node at the limit,
+    /// so
     /// a test checks [#peakMib()].
     public static NodeProcess limitedTo(int mib, Path directory, String... directives) throws IOException {
         var command = new ArrayList<>(launchCommand());

@@ -50,7 +50,11 @@ class RetainedHeapTest {
                     "FUNCTION LOAD \"#!lua name=l@\\nlocal t = {} redis.register_function('f@', function()"
                             + " for i = 1, 1500 do t[i] = {i .. ''} end end)\"\r\nFCALL f@ 0"),
             new Load("names of users", 1, 100, "ACL SETUSER @" + LONG),
-            new Load("rules of users", 1, 40, "ACL SETUSER u@" + NAMES.substring(0, 5_000).replace(" ", " ~")),
+            new Load(
+                    "rules of users",
+                    1,
+                    40,
+                    "ACL SETUSER u@" + NAMES.substring(0, 5_000).replace(" ", " ~")),
             new Load("failed logins", 1, 200, "AUTH @" + LONG + " x"),
             new Load("databases", 1, 100, "SELECT @\r\nSET k v"),
             new Load(

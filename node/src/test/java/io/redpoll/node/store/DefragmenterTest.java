@@ -1,11 +1,11 @@
 package io.redpoll.node.store;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import io.redpoll.node.config.EvictionPolicy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.DefragConfig;
+import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Seed;

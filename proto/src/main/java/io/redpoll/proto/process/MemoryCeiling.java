@@ -2,6 +2,7 @@ package io.redpoll.proto.process;
 
 import io.redpoll.proto.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /// The most memory that the process may use before the kernel kills it, and how much of that is left.
@@ -34,7 +35,7 @@ public final class MemoryCeiling {
     private final MonotonicClock clock;
     private volatile long roomBytes;
     private volatile long validUntilNs;
-    private long reservedBytes;
+    private final AtomicLong reservedBytes = new AtomicLong();
 
     /// @param limitBytes 0 for none
     /// @param usedBytes measures the process; called by one thread at a time
@@ -58,6 +59,11 @@ public final class MemoryCeiling {
         return clock.nowNs() - validUntilNs < 0 ? roomBytes : measure();
     }
 
+    /// Like [#roomBytes()], without the reservations. One that is being filled counts twice.
+    public long unreservedBytes() {
+        return roomBytes() - reservedBytes.get();
+    }
+
     public boolean hasRoom(long moreBytes) {
         return moreBytes <= roomBytes();
     }
@@ -75,8 +81,8 @@ public final class MemoryCeiling {
             return true;
         }
         synchronized (this) {
-            boolean fits = reservedBytes + moreBytes <= measure();
-            reservedBytes += fits ? moreBytes : 0;
+            boolean fits = reservedBytes.get() + moreBytes <= measure();
+            reservedBytes.addAndGet(fits ? moreBytes : 0);
             return fits;
         }
     }
@@ -85,8 +91,8 @@ public final class MemoryCeiling {
     public void release(long reserved) {
         if (bytes != 0) {
             synchronized (this) {
-                reservedBytes -= reserved;
                 measure();
+                reservedBytes.addAndGet(-reserved);
             }
         }
     }

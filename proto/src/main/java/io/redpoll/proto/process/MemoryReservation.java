@@ -17,11 +17,19 @@ public final class MemoryReservation implements AutoCloseable {
     /// @return false if there is no room
     public boolean tryRenew(long bytes) {
         close();
-        if (bytes < RESERVED_BYTES_MIN) {
+        return tryGrow(bytes);
+    }
+
+    /// Enlarges the reservation to this size.
+    ///
+    /// @return false if there is no room; the reservation stays as it was
+    public boolean tryGrow(long bytes) {
+        if (bytes - reservedBytes < RESERVED_BYTES_MIN) {
             return true;
         }
-        reservedBytes = ceiling.tryReserve(bytes) ? bytes : 0;
-        return reservedBytes > 0;
+        boolean fits = ceiling.tryReserve(bytes - reservedBytes);
+        reservedBytes = fits ? bytes : reservedBytes;
+        return fits;
     }
 
     /// Releases the last step. The object can be used again.

@@ -125,6 +125,7 @@ final class SentinelRunner implements Runner, DispatchControl {
             throw CommandException.TEXT_TOO_LONG;
         } finally {
             call.session().endReply(mark);
+            call.memory().release();
         }
     }
 
