@@ -8,6 +8,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// [#BYTES] zeroed bytes outside the heap, of which only the pages that were written take memory. They are freed
 /// together with the object. Threads may access different offsets at the same time.
+@SuppressWarnings("ReachabilityFenceUsage") // nothing throws between an access and its fence
 public final class LazyPages {
     public static final int BYTES = 128 << 10;
 
