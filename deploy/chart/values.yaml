@@ -134,6 +134,7 @@ sentinel:
   replicaCount: 3
   # How long a node must not answer before it counts as down. It takes precedence over cluster-node-timeout.
   downAfterMilliseconds: 2000
+  # 384Mi are enough for about 370 nodes: see "Limits" in docs/sentinel.md.
   resources:
     requests: {cpu: 100m, memory: 384Mi}
     limits: {memory: 384Mi}

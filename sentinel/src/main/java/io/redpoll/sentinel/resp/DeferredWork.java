@@ -36,7 +36,7 @@ final class DeferredWork {
     ///
     /// @throws CommandException if too many tasks are running
     static void reply(Call call, Work work) {
-        long bytes = bytesOf(call);
+        long bytes = TASK_BYTES + (long) ARGUMENT_BYTES * call.count() + 2 * call.bytesFrom(0);
         if (!TASKS.tryCharge(bytes)) {
             throw CommandException.error("too many commands are in progress on this sentinel, try again later");
         }
@@ -56,14 +56,6 @@ final class DeferredWork {
                 }
             });
         });
-    }
-
-    private static long bytesOf(Call call) {
-        long bytes = TASK_BYTES;
-        for (int i = 0; i < call.count(); i++) {
-            bytes += ARGUMENT_BYTES + 2L * call.at(i).length();
-        }
-        return bytes;
     }
 
     private static Consumer<RespWriter> outcome(Work work) {

@@ -133,7 +133,8 @@ public record StateLimits(long heapBytes) {
     }
 
     private static long nodes(ControlSnapshot state) {
-        long nodes = state.getMap().getNodesCount();
+        // Nodes of a cluster also connect to the sentinel, and its share for peers has room for fewer of them.
+        long nodes = state.getMap().getNodesCount() * 3L / 2;
         for (var master : state.getMonitoredList()) {
             nodes += 2L * Math.max(master.getNodesCount(), 1 + master.getShard().getReplicasCount());
         }
