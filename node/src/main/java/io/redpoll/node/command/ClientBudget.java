@@ -40,6 +40,9 @@ public final class ClientBudget {
     /// How much the buffers of all clients may grow between two checks.
     private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
+    /// Such a reply is checked only if it stays in the buffers: see [#buffersGrew(Session, long)].
+    private static final int SHORT_REPLY_BYTES_MAX = 16 << 10;
+
     /// So far above the ceiling, there is no time to wait until other event loops have closed their clients.
     private static final int EMERGENCY_BYTES = 4 << 20;
 
@@ -185,7 +188,7 @@ public final class ClientBudget {
 
         long configured = session.isNoEvict() ? 0 : limits.clientMemoryMax();
         boolean isConfigured = configured > 0 && buffers > configured;
-        if (hasRoom(bytes) && !isConfigured) {
+        if ((bytes <= SHORT_REPLY_BYTES_MAX || hasRoom(bytes)) && !isConfigured) {
             return true;
         }
         synchronized (this) {

@@ -28,6 +28,7 @@ public final class CommandMemory {
     private final Call call;
     private final HeapAccount heap = HeapBudget.COMMANDS.open();
     private long reservedBytes;
+    private long resultBytes;
     private boolean isInUse;
 
     CommandMemory(Call call) {
@@ -38,10 +39,14 @@ public final class CommandMemory {
     ///
     /// @param requestBytes the size of the request; 0 if it is not known
     public void reserveForArguments(int requestBytes) {
+        if (call.session().caller() == Caller.INTERNAL) {
+            return; // MIGRATE must delete the keys that it has sent
+        }
         long overhead = (long) ARGUMENT_BYTES * call.count();
         reserveHeap(overhead);
         if (call.command().isWrite) {
-            reserve(overhead + COPIES_OF_A_WRITE * (requestBytes > 0 ? requestBytes : call.bytesFrom(0)));
+            long bytes = requestBytes > 0 ? requestBytes : call.bytesFrom(0);
+            reserve(call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : bytes);
         }
     }
 
@@ -74,12 +79,19 @@ public final class CommandMemory {
         }
     }
 
+    /// Like [#require(long)], for each element of a temporary result. A small result always fits.
+    public void requireForResult(long bytes) {
+        resultBytes += ARGUMENT_BYTES + bytes;
+        if (resultBytes > UNRESERVED_BYTES_MAX) {
+            require(bytes);
+        }
+    }
+
     private void acquire(BooleanSupplier attempt, boolean mayFitLater) {
         var session = call.session();
+        var command = call.command();
         for (int retries = 0; !attempt.getAsBoolean(); retries++) {
-            if (mayFitLater
-                    && call.command().mayMoveToWorker()
-                    && call.command().hasKeys()) {
+            if (mayFitLater && command.mayMoveToWorker() && command.hasKeys() && !command.has(Flag.BLOCKING)) {
                 call.expect(Long.MAX_VALUE);
             }
             if (!mayFitLater || !session.isOffloaded() || session.isQueueing() || retries == RETRIES) {
@@ -98,5 +110,6 @@ public final class CommandMemory {
             reservedBytes = 0;
             isInUse = false;
         }
+        resultBytes = 0;
     }
 }

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.command.Caller;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
@@ -162,7 +163,7 @@ final class CommandJournaller {
             throw CommandException.TRANSACTION_TOO_LONG;
         }
         // For the journal's copy of the record. A replica needs two.
-        if (!groupRoom.tryGrow(2 * bytes) && !call.isFromServer()) {
+        if (!groupRoom.tryGrow(2 * bytes) && call.session().ofCaller().caller() == Caller.CLIENT) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }

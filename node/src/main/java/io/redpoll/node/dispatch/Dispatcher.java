@@ -395,7 +395,7 @@ public final class Dispatcher implements Runner {
             call.at(command.firstKey).point(key);
             int slot = key.slot();
             routeTo(slot, command, session);
-            makeRoom(command, session);
+            makeRoom(call);
             held.hold(slot);
             requireStillLeader(slot, command, session);
             if (mayHaveMoved(slot)) {
@@ -409,7 +409,7 @@ public final class Dispatcher implements Runner {
         if (!command.hasKeys()) {
             held.release();
             if (command.isWrite) {
-                makeRoom(command, session);
+                makeRoom(call);
                 held.holdAll();
                 requireStillLeader(NO_SLOT, command, session);
                 requireNothingFrozen();
@@ -420,7 +420,7 @@ public final class Dispatcher implements Runner {
             return;
         }
         held.begin();
-        makeRoom(command, session);
+        makeRoom(call);
         addSlots(command, call);
         touchKeys(call);
         route(command, session);
@@ -561,11 +561,14 @@ public final class Dispatcher implements Runner {
     /// Evicts keys until memory is below its limit, also before a read, as in Redis.
     ///
     /// @throws CommandException if there is no memory for a write that may need some
-    private void makeRoom(Command command, Session session) {
-        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (command.mayAddData && isShort(session)), session);
-        if (!hasRoom && command.group() == Group.SCRIPTING && memory.isWorthWaiting()) {
-            throw Route.MEMORY_IS_SHORT;
+    private void makeRoom(Call call) {
+        var command = call.command();
+        var session = call.session();
+        boolean isShort = isShort(session);
+        if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
+            memory.holdBack();
         }
+        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && command.mayAddData), session);
     }
 
     /// @param grows whether the command needs memory, so that it is refused if none can be freed
@@ -581,8 +584,8 @@ public final class Dispatcher implements Runner {
         // Invalidations of evicted keys precede the reply, and are sent even if the command fails.
         mark = session.reply().size();
         if (!hasRoom && grows) {
-            if (isShort && memory.isWorthWaiting()) {
-                throw Route.MEMORY_IS_SHORT;
+            if (isShort) {
+                memory.holdBack();
             }
             var others = shared.longCommands();
             throw others.isEverythingHeld() && !session.isOffloaded()
@@ -592,7 +595,7 @@ public final class Dispatcher implements Runner {
     }
 
     private boolean isShort(Session session) {
-        return memory.isShort() && session.caller() == Caller.CLIENT;
+        return memory.isShort() && session.caller() == Caller.CLIENT && !state.is(ServingState.FOLLOWER);
     }
 
     /// Runs a handler with the locks held, then records what it changed.
@@ -612,8 +615,9 @@ public final class Dispatcher implements Runner {
             held.release();
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
-        // delete keys.
-        makeRoom(session.caller() != Caller.INTERNAL || command.has(Flag.GROWS), session);
+        // delete keys. Near the ceiling, which may pass in a moment, only commands that add data wait.
+        boolean grows = isShort(session) ? command.mayAddData : session.caller() != Caller.INTERNAL;
+        makeRoom(grows || command.has(Flag.GROWS), session);
         transactions.queue(session, command, call, requests, request);
     }
 

@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class Execution implements KeyChangeListener {
     private static final Logger LOG = Logger.getLogger(Execution.class.getName());
 
+    /// A transaction or script that adds less data is not stopped half-way because others have filled the process.
+    private static final int SMALL_GROUP_BYTES_MAX = 1 << 20;
+
     private final ServingState state;
     private final Keyspace keyspace;
     private final Access access;
@@ -52,6 +55,9 @@ final class Execution implements KeyChangeListener {
 
     /// The [ceiling][Keyspace#ceilingBytes()] of the last transaction or script that began.
     private long groupCeilingBytes = Long.MAX_VALUE;
+
+    /// The size of the data at that time.
+    private long groupBeganBytes;
 
     Execution(
             DispatchContext shared,
@@ -103,6 +109,7 @@ final class Execution implements KeyChangeListener {
     void beginGroup() {
         recorder.beginGroup();
         groupCeilingBytes = keyspace.ceilingBytes();
+        groupBeganBytes = keyspace.usedMemory();
     }
 
     /// Like [#run(Call, int, long, int, long)], for a command of a transaction or script.
@@ -111,7 +118,8 @@ final class Execution implements KeyChangeListener {
         if (call.command().has(Flag.GROWS) && keyspace.exceeds(groupCeilingBytes, 0) && !call.isFromServer()) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        if (call.command().mayAddData) {
+        if (call.command().mayAddData
+                && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX) {
             call.memory().require(0);
         }
         run(call, slot, start, length, nowMs);
@@ -252,7 +260,7 @@ final class Execution implements KeyChangeListener {
     @Override
     public void building(long bytes) {
         if (running != null && access.changes() == 0) {
-            running.memory().require(bytes);
+            running.memory().requireForResult(bytes);
         }
     }
 

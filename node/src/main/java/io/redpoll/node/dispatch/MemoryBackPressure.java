@@ -34,7 +34,10 @@ final class MemoryBackPressure {
         return isShort;
     }
 
-    boolean isWorthWaiting() {
-        return isShort && lastMs - shortSinceMs < WAIT_MS_MAX;
+    /// Makes the current command start again soon, unless memory has been short for too long.
+    void holdBack() {
+        if (lastMs - shortSinceMs < WAIT_MS_MAX) {
+            throw Route.MEMORY_IS_SHORT;
+        }
     }
 }
