@@ -15,9 +15,13 @@ final class CommittedMemory implements LongSupplier {
     private final RandomAccessFile status;
 
     private final byte[] text = new byte[16 << 10];
+    private final long heapBytesMax;
     private long residentHeapBytes;
 
-    CommittedMemory() {
+    /// @param limitBytes the limit of the process. At most a quarter is set aside for the heap, as in bin/launch, so that
+    ///     a larger `-Xmx` does not leave an empty node without room
+    CommittedMemory(long limitBytes) {
+        heapBytesMax = Math.min(Runtime.getRuntime().maxMemory(), limitBytes / 4);
         try {
             status = new RandomAccessFile("/proc/self/status", "r");
         } catch (IOException e) {
@@ -30,7 +34,7 @@ final class CommittedMemory implements LongSupplier {
         var heap = Runtime.getRuntime();
         long total = heap.totalMemory();
         residentHeapBytes = Math.min(total, Math.max(residentHeapBytes, total - heap.freeMemory()));
-        return anonymousBytes() + heap.maxMemory() - residentHeapBytes;
+        return anonymousBytes() + Math.max(0, heapBytesMax - residentHeapBytes);
     }
 
     private long anonymousBytes() {

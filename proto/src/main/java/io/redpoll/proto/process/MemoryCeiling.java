@@ -15,12 +15,13 @@ public final class MemoryCeiling {
     public static final long LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
 
     public static final MemoryCeiling PROCESS =
-            new MemoryCeiling(LIMIT_BYTES, LIMIT_BYTES == 0 ? () -> 0 : new CommittedMemory(), MonotonicClock.SYSTEM);
+            new MemoryCeiling(LIMIT_BYTES, LIMIT_BYTES == 0 ? () -> 0 : new CommittedMemory(LIMIT_BYTES), MonotonicClock.SYSTEM);
 
     /// The [#roomBytes()] of a process without a limit. Sums with it do not overflow.
     private static final long UNLIMITED = Long.MAX_VALUE / 4;
 
-    /// The distance from the limit: for the program's files, the kernel, and growth between two measurements.
+    /// The distance from the limit: for the program's files, the kernel, and growth between two measurements. It
+    /// shrinks below 256 MiB, because the JVM alone nearly fills 128 MiB.
     private static final long MARGIN_BYTES = 32L << 20;
 
     /// More than a core can fill.
@@ -40,7 +41,7 @@ public final class MemoryCeiling {
     /// @param limitBytes 0 for none
     /// @param usedBytes measures the process; called by one thread at a time
     public MemoryCeiling(long limitBytes, LongSupplier usedBytes, MonotonicClock clock) {
-        this.bytes = limitBytes - Math.min(MARGIN_BYTES, limitBytes / 8) - limitBytes / 100;
+        this.bytes = limitBytes - Math.clamp(limitBytes / 4 - MARGIN_BYTES, 0, MARGIN_BYTES) - limitBytes / 100;
         this.usedBytes = usedBytes;
         this.clock = clock;
         this.validUntilNs = clock.nowNs();
