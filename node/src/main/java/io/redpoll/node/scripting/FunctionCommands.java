@@ -307,7 +307,9 @@ public final class FunctionCommands implements Family {
             var library = load(text.toBytes(ScriptCache.TEXT_BYTES_MAX), call.isFromServer());
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
-            Functions.requireRoom(heapBytes[0]);
+            if (!call.isFromServer()) {
+                Functions.requireRoom(heapBytes[0]);
+            }
         });
         return running -> restore(running, libraries, flushes, replaces);
     }

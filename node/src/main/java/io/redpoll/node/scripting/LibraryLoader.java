@@ -35,7 +35,6 @@ final class LibraryLoader {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_]+");
     private static final String NAME_RULE =
             " can only contain letters, numbers, or underscores(_) and must be at least one character long";
-    private static final String CHUNK_NAME = "@user_function";
     private static final String REGISTER = "redis.register_function";
 
     private final Map<String, FunctionLibrary.Function> functions = new LinkedHashMap<>();
@@ -103,7 +102,7 @@ final class LibraryLoader {
             @Nullable ScheduledExecutorService timer) {
         LuaCode code;
         try {
-            code = timer == null ? LuaCode.compile(body, CHUNK_NAME) : ScriptQuota.compile(body, CHUNK_NAME);
+            code = ScriptQuota.compile(body, "@user_function", timer == null);
         } catch (LuaSyntaxError error) {
             throw CommandException.error("Error compiling function: " + error.text());
         }

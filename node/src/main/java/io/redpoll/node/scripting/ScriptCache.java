@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import io.redpoll.node.command.Call;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
@@ -75,18 +76,18 @@ public final class ScriptCache {
     /// The script with that text, compiled if it is new.
     ///
     /// @throws CommandException if it cannot be compiled
-    Script evaluate(Slice text) {
+    Script evaluate(Call call, Slice text) {
         var source = text.toBytes(TEXT_BYTES_MAX);
         var sha = Sha1.ofContent(source);
         var known = scripts.get(sha);
-        return known == null ? keep(compile(sha, LuaString.wrap(source)), false) : known;
+        return known == null ? keep(compile(call, sha, LuaString.wrap(source)), false) : known;
     }
 
     /// Like [#evaluate], but the script stays until SCRIPT FLUSH.
     ///
     /// @throws CommandException if it cannot be compiled
-    Script load(Slice text) {
-        return keep(evaluate(text), true);
+    Script load(Call call, Slice text) {
+        return keep(evaluate(call, text), true);
     }
 
     /// @return the script in the cache
@@ -123,13 +124,13 @@ public final class ScriptCache {
         evicted.increment();
     }
 
-    private static Script compile(Sha1 sha, LuaString source) {
+    private static Script compile(Call call, Sha1 sha, LuaString source) {
         int end = firstLineEnd(source);
         var flags = flags(source, end);
         // The line break stays, so that line numbers do not change.
         var body = source.substring(end, source.length());
         try {
-            return new Script(sha, source, ScriptQuota.compile(body, "@user_script"), flags);
+            return new Script(sha, source, ScriptQuota.compile(body, "@user_script", call.isFromServer()), flags);
         } catch (LuaSyntaxError error) {
             throw CommandException.error(
                     "Error compiling script (new function): " + error.text().toString());

@@ -15,12 +15,13 @@ final class ScriptQuota implements MemoryQuota {
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();
 
-    /// Compiles a client's text.
+    /// Compiles a text.
     ///
+    /// @param wasAccepted whether a master has accepted it, so that it must not be refused
     /// @throws CommandException if the heap has no room for that
-    static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {
+    static LuaCode compile(LuaString source, String name, boolean wasAccepted) throws LuaSyntaxError {
         var quota = new ScriptQuota();
-        if (!quota.tryResize(LuaCode.bytesToCompile(source))) {
+        if (!quota.tryResize(LuaCode.bytesToCompile(source)) && !wasAccepted) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
         try {

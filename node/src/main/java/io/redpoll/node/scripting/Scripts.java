@@ -105,7 +105,9 @@ public final class Scripts implements AutoCloseable {
         boolean holdsEverything = bounds.everywhere() || call.session().isQueueing(); // as a transaction with a script
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsEverything);
         run.attach(script);
-        engine.quota.begin(run);
+        if (!call.isFromServer()) {
+            engine.quota.begin(run);
+        }
         engine.running.begin(script);
         if (call.session().isOffloaded()) {
             script.register(this::register);
