@@ -25,7 +25,7 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
     /// while the next one is prepared.
     private static final int UNDER_WAY_BYTES = (int) Math.min(1 << 20, HeapBudget.PEERS.bytesMax() / 16);
 
-    /// Further streams get gRPC's default of 32 KiB, because small messages take several times their size on the heap.
+    /// Further streams get an eighth of that, because small messages take several times their size on the heap.
     private static final int LARGE_BUFFERS_MAX = 4;
 
     /// The limit for a host and a node ID, which appear in INFO and in the log.
@@ -46,9 +46,7 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
         int count = streamCount.incrementAndGet();
         Context.current().addListener(over -> streamCount.decrementAndGet(), Runnable::run);
         var up = new Up(down, PeerConnection.current());
-        if (count <= LARGE_BUFFERS_MAX) {
-            down.setOnReadyThreshold(UNDER_WAY_BYTES);
-        }
+        down.setOnReadyThreshold(count <= LARGE_BUFFERS_MAX ? UNDER_WAY_BYTES : UNDER_WAY_BYTES / 8);
         // With a handler, sending to a follower that has disconnected is not an error.
         down.setOnCancelHandler(up::gone);
         down.setOnReadyHandler(up::ready);
