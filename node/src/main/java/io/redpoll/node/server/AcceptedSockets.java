@@ -48,7 +48,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         this.onRefusal = onRefusal;
     }
 
-    private static long descriptorsMax() {
+    static long descriptorsMax() {
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
                 ? unix.getMaxFileDescriptorCount()
                 : Long.MAX_VALUE;

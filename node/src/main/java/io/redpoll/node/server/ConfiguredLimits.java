@@ -21,7 +21,7 @@ public final class ConfiguredLimits implements ServerLimits {
     /// File descriptors that clients cannot take: for libraries, data files, and connections between nodes.
     private static final int DESCRIPTORS_RESERVED = 400;
 
-    private final int clientsPossible = Math.clamp(descriptorsMax() - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
+    private final int clientsPossible = Math.clamp(AcceptedSockets.descriptorsMax() - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
     private volatile ServerConfig server;
 
     private final KeyspaceConfig keyspace;
@@ -40,7 +40,7 @@ public final class ConfiguredLimits implements ServerLimits {
                     new Object[] {
                         Integer.toString(server.clientsMax()),
                         Integer.toString(clientsPossible),
-                        Long.toString(descriptorsMax())
+                        Long.toString(AcceptedSockets.descriptorsMax())
                     });
             server = ServerConfig.reduceClients(config, clientsPossible);
         }
@@ -54,12 +54,6 @@ public final class ConfiguredLimits implements ServerLimits {
                     "The heap has room for {0} clients, fewer than maxclients. For more, raise the memory limit or -Xmx",
                     Integer.toString(ClientBudget.CONNECTIONS_MAX));
         }
-    }
-
-    private static long descriptorsMax() {
-        return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-                ? unix.getMaxFileDescriptorCount()
-                : Long.MAX_VALUE;
     }
 
     private void change(ServerConfig changed) throws ConfigException {

@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// without a valid handshake costs little and sees nothing.
 ///
 /// Connections that are still in the handshake count towards `maxclients`, and are closed if it takes longer than ten
-/// seconds. If there are too many for that limit or for the memory, a new one displaces the oldest. If there is no
-/// memory
-/// for another session, the connection only gets a moment to show that it is a peer.
+/// seconds. If there are too many for that limit or for the memory, a new one displaces the one of median age, so that
+/// the older half completes when all clients reconnect at once. If there is no memory for another session, the
+/// connection only gets a moment to show that it is a peer.
 final class TlsHandshakes {
     private static final Logger LOG = Logger.getLogger(TlsHandshakes.class.getName());
 
@@ -82,9 +82,9 @@ final class TlsHandshakes {
     }
 
     void accept(Channel channel) {
-        for (var oldest = displace(); oldest != null; oldest = displace()) {
+        for (var displaced = displace(); displaced != null; displaced = displace()) {
             sessions.reject();
-            oldest.close(); // as in Redis, because no error can be sent before the handshake
+            displaced.close(); // as in Redis, because no error can be sent before the handshake
         }
         var encryption = context.newHandler(channel.alloc());
         boolean isNative = encryption.engine() instanceof ReferenceCountedOpenSslEngine;
@@ -93,7 +93,7 @@ final class TlsHandshakes {
         channel.pipeline().addLast(encryption, new Handshake(encryption));
     }
 
-    /// Removes the oldest pending connection; null if there is room for another one.
+    /// Removes a pending connection; null if there is room for another one.
     private synchronized @Nullable Channel displace() {
         int count = pending.size();
         boolean isFull = count + sessions.count() - SurplusConnections.COUNT_MAX >= limits.clientsMax()
@@ -102,9 +102,9 @@ final class TlsHandshakes {
         if (count < COUNT_MIN || !isFull) {
             return null;
         }
-        var oldest = pending.keySet().iterator().next();
-        removePending(oldest);
-        return oldest;
+        var displaced = pending.keySet().stream().skip(count / 2).findFirst().orElseThrow();
+        removePending(displaced);
+        return displaced;
     }
 
     private synchronized void addPending(Channel channel, int heapBytes) {

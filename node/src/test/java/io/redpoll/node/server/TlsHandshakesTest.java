@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TlsHandshakesTest {
     @Test
-    void withoutRoomANewHandshakeDisplacesTheOldest(@TempDir Path directory) throws Exception {
+    void withoutRoomTheOldestAndTheNewestHandshakesStay(@TempDir Path directory) throws Exception {
         var own = new TestAuthority(directory, "authority").issue("server");
         var directives = List.of(
                 "--tls-port",
@@ -37,8 +37,8 @@ class TlsHandshakesTest {
                     new TlsHandshakes(context, ServerLimits.DEFAULT, new Sessions(), full, (channel, user) -> {});
             var channels = Stream.generate(EmbeddedChannel::new).limit(100).toList();
             channels.forEach(handshakes::accept);
-            assertEquals(
-                    channels.subList(100 - TlsHandshakes.COUNT_MIN, 100),
+            int half = TlsHandshakes.COUNT_MIN / 2;
+            assertEquals(Stream.concat(channels.stream().limit(half), channels.stream().skip(100 - half)).toList(),
                     channels.stream().filter(Channel::isOpen).toList());
             channels.forEach(Channel::close);
         }

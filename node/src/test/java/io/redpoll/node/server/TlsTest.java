@@ -224,8 +224,9 @@ class TlsTest {
             try {
                 admitted.add(silent(server));
                 Await.info(operator, "stats", "rejected_connections:1");
-                admitted.getFirst().setSoTimeout(5_000); // before the handshake times out
-                assertEquals(-1, admitted.getFirst().getInputStream().read(), "the oldest is displaced");
+                var median = admitted.get(admitted.size() / 2);
+                median.setSoTimeout(5_000); // before the handshake times out
+                assertEquals(-1, median.getInputStream().read());
             } finally {
                 for (var socket : admitted) {
                     socket.close();
