@@ -6,8 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// Builds the bytes of a gRPC client that misbehaves: it ignores flow control, ends no request, and accepts no reply.
-/// The
-/// formats are those of RFC 9113 and RFC 7541.
+/// The formats are those of RFC 9113 and RFC 7541.
 public final class GrpcFrames {
     private static final int DATA = 0;
     private static final int HEADERS = 1;

@@ -7,8 +7,7 @@ import io.redpoll.proto.rpc.Publication;
 import java.util.IdentityHashMap;
 
 /// Charges the messages in all [Outbox]es. A message that waits for many receivers is on the heap only once. Safe for
-/// any
-/// thread.
+/// any thread.
 final class QueuedPublications {
     static final QueuedPublications PROCESS = new QueuedPublications(HeapBudget.CLIENTS.bytesMax() / 3);
 

@@ -50,8 +50,7 @@ public final class Command {
     public final boolean isWrite;
 
     /// Whether it may need memory for data. Unlike [Flag#GROWS], that includes commands such as RENAME and EXPIRE,
-    /// which
-    /// Redis allows above `maxmemory`.
+    /// which Redis allows above `maxmemory`.
     public final boolean mayAddData;
 
     /// Whether it uses keys that are not among its arguments.

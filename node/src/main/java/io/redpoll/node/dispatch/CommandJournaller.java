@@ -1,8 +1,8 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.node.command.Caller;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyCommandWriter;

@@ -58,7 +58,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void eval(Call call) {
-        run(call, cache.evaluate(call,call.at(1)), false);
+        run(call, cache.evaluate(call, call.at(1)), false);
     }
 
     final Command evalRo = reads(
@@ -74,7 +74,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalRo(Call call) {
-        run(call, cache.evaluate(call,call.at(1)), true);
+        run(call, cache.evaluate(call, call.at(1)), true);
     }
 
     final Command evalsha = runs(
@@ -122,7 +122,7 @@ public final class EvalCommands implements Family {
             call.control().monitored(call);
             throw OffloadException.INSTANCE;
         }
-        var script = known == null ? cache.evaluate(call,text) : known;
+        var script = known == null ? cache.evaluate(call, text) : known;
         return running -> run(running, script, mustRead);
     }
 
@@ -188,7 +188,7 @@ public final class EvalCommands implements Family {
         if (call.at(2).length() > ScriptCache.COMPILED_ON_LOOP_BYTES_MAX) {
             call.expect(Long.MAX_VALUE);
         }
-        call.reply().bulk(cache.load(call,call.at(2)).sha);
+        call.reply().bulk(cache.load(call, call.at(2)).sha);
     }
 
     final Command scriptExists = runs("script|exists sha1 [sha1 ...]", NOSCRIPT)

@@ -1,9 +1,9 @@
 package io.redpoll.node.scripting;
 
-import io.redpoll.node.command.Call;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
+import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.proto.bytes.Slice;

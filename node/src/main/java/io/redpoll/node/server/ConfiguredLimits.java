@@ -1,6 +1,5 @@
 package io.redpoll.node.server;
 
-import com.sun.management.UnixOperatingSystemMXBean;
 import io.redpoll.node.command.ClientBudget;
 import io.redpoll.node.command.User;
 import io.redpoll.node.config.Config;
@@ -9,7 +8,6 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.OutputLimits;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.security.Users;
-import java.lang.management.ManagementFactory;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +19,8 @@ public final class ConfiguredLimits implements ServerLimits {
     /// File descriptors that clients cannot take: for libraries, data files, and connections between nodes.
     private static final int DESCRIPTORS_RESERVED = 400;
 
-    private final int clientsPossible = Math.clamp(AcceptedSockets.descriptorsMax() - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
+    private final int clientsPossible =
+            Math.clamp(AcceptedSockets.descriptorsMax() - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
     private volatile ServerConfig server;
 
     private final KeyspaceConfig keyspace;

@@ -48,8 +48,7 @@ final class TlsHandshakes {
     static final int COUNT_MIN = 32;
 
     /// A session can grow to about 50 KiB of native memory with an incomplete record. This limit keeps all of them
-    /// within
-    /// a quarter of a container, and is above 10,000 with the default heap.
+    /// within a quarter of a container, and is above 10,000 with the default heap.
     private static final long SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (10 << 10);
 
     private static final long UPGRADE_MS_MAX = 500;

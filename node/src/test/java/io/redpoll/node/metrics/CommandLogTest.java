@@ -18,7 +18,9 @@ class CommandLogTest {
         for (int i = 0; i < 10_000; i++) {
             log.add(0, 0, Collections.nCopies(ARGUMENTS, new byte[ARGUMENT_BYTES]), "client", "", Long.MAX_VALUE);
         }
-        assertTrue((long) log.size() * ARGUMENTS * ARGUMENT_BYTES < RecentEntries.BYTES_MAX, () -> log.size() + " entries");
+        assertTrue(
+                (long) log.size() * ARGUMENTS * ARGUMENT_BYTES < RecentEntries.BYTES_MAX,
+                () -> log.size() + " entries");
         assertEquals(9999, log.latest(1).getFirst().id());
         log.clear();
         log.add(0, 0, Collections.nCopies(1, new byte[1]), "client", "", 10);

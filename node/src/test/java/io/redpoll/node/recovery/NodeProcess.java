@@ -79,8 +79,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /// Starts a node as `bin/launch` does in a container with this memory limit. Nothing kills the node at the limit,
-    /// so
-    /// a test checks [#peakMib()].
+    /// so a test checks [#peakMib()].
     public static NodeProcess limitedTo(int mib, Path directory, String... directives) throws IOException {
         var command = new ArrayList<>(launchCommand());
         int heapMib = mib / 4;

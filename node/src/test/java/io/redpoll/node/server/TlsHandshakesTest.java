@@ -38,7 +38,11 @@ class TlsHandshakesTest {
             var channels = Stream.generate(EmbeddedChannel::new).limit(100).toList();
             channels.forEach(handshakes::accept);
             int half = TlsHandshakes.COUNT_MIN / 2;
-            assertEquals(Stream.concat(channels.stream().limit(half), channels.stream().skip(100 - half)).toList(),
+            assertEquals(
+                    Stream.concat(
+                                    channels.stream().limit(half),
+                                    channels.stream().skip(100 - half))
+                            .toList(),
                     channels.stream().filter(Channel::isOpen).toList());
             channels.forEach(Channel::close);
         }

@@ -22,8 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /// Stands between gRPC and a service, and charges the messages of one call: requests before they are parsed, and
-/// replies
-/// that the peer does not read.
+/// replies that the peer does not read.
 ///
 /// A request that does not fit closes the connection. The call alone cannot be closed, because another
 /// thread may be sending on it.

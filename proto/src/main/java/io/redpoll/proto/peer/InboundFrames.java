@@ -10,8 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Gives gRPC each HTTP/2 frame in a buffer of its own, which is charged until gRPC releases it. Otherwise one byte of
-/// an
-/// incomplete message could keep a whole read buffer. Runs on the connection's event loop.
+/// an incomplete message could keep a whole read buffer. Runs on the connection's event loop.
 ///
 /// Flow control counts bytes, but many small frames cost much more than their bytes. So reading pauses while gRPC holds
 /// too many of them.

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A hostile peer cannot be told from a sentinel, so refusing new connections would let it keep sentinels out. Instead,
 /// room is made by closing a connection: one of a user that is not trusted, or else the one that holds most. If all
-/// hold
-/// little, the one of median age is closed. So the older half survives a flood, and a new one is not the next to go.
+/// hold little, the one of median age is closed. So the older half survives a flood, and a new one is not the next to
+/// go.
 final class PeerMemory {
     /// The heap of a connection without calls.
     static final int CONNECTION_BYTES = 10 << 10;

@@ -60,8 +60,7 @@ public final class PeerServer implements AutoCloseable {
     private static final int HEADER_BYTES_MAX = 2 << 10;
 
     /// The unsent replies of a frequent call from which it is not ready, unless its service sets another limit. They
-    /// are
-    /// small, so gRPC's default would allow hundreds.
+    /// are small, so gRPC's default would allow hundreds.
     private static final int UNSENT_BYTES_MAX = 2 << 10;
 
     /// These are the frequent calls, and they never block. So they run on the event loop that reads them.

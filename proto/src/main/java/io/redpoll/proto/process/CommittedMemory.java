@@ -18,8 +18,8 @@ final class CommittedMemory implements LongSupplier {
     private final long heapBytesMax;
     private long residentHeapBytes;
 
-    /// @param limitBytes the limit of the process. At most a quarter is set aside for the heap, as in bin/launch, so that
-    ///     a larger `-Xmx` does not leave an empty node without room
+    /// @param limitBytes the limit of the process. At most a quarter is set aside for the heap, as in bin/launch, so
+    ///     that a larger `-Xmx` does not leave an empty node without room
     CommittedMemory(long limitBytes) {
         heapBytesMax = Math.min(Runtime.getRuntime().maxMemory(), limitBytes / 4);
         try {

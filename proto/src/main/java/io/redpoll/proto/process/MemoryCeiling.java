@@ -14,8 +14,8 @@ public final class MemoryCeiling {
     /// The limit of the container or the systemd unit, as bin/launch found it; 0 if there is none.
     public static final long LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
 
-    public static final MemoryCeiling PROCESS =
-            new MemoryCeiling(LIMIT_BYTES, LIMIT_BYTES == 0 ? () -> 0 : new CommittedMemory(LIMIT_BYTES), MonotonicClock.SYSTEM);
+    public static final MemoryCeiling PROCESS = new MemoryCeiling(
+            LIMIT_BYTES, LIMIT_BYTES == 0 ? () -> 0 : new CommittedMemory(LIMIT_BYTES), MonotonicClock.SYSTEM);
 
     /// The [#roomBytes()] of a process without a limit. Sums with it do not overflow.
     private static final long UNLIMITED = Long.MAX_VALUE / 4;
