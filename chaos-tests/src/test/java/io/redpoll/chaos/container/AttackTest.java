@@ -109,7 +109,7 @@ class AttackTest {
         return Container.start(options, (command + ports).split(" ", -1)).awaitServer("");
     }
 
-    /// Runs the attacks in random order, again and again, until it is interrupted.
+    /// Runs the attacks repeatedly in random order, until it is interrupted.
     private Callable<Void> attacker(Container server, Attack[] attacks) {
         var target = new Attack.Target(server.host(), 6379, TLS_PORT, HTTP_PORT);
         var random = new Random(seeds.nextLong());
