@@ -155,7 +155,7 @@ public final class Coroutine {
         }
     }
 
-    /// Clears the stack above the top, so that the values there can be garbage-collected.
+    /// Clears the stack above the top and the frames of ended calls, so that their values can be garbage-collected.
     void clearUnused() {
         int used = Math.max(top, depth > 0 ? frames[depth].top : 0);
         for (int i = 1; i < depth; i++) {
@@ -164,13 +164,12 @@ public final class Coroutine {
         if (used < stack.length) {
             Arrays.fill(stack, used, stack.length, null);
         }
-    }
-
-    int used() {
-        return Math.max(top, frames[depth].top);
+        for (int i = depth + 1; i < frames.length && frames[i] != null; i++) {
+            frames[i].closure = null;
+        }
     }
 
     int stackBytes() {
-        return 400 + stack.length * SLOT_BYTES;
+        return 200 + stack.length * SLOT_BYTES + frames.length * FRAME_BYTES;
     }
 }

@@ -15,6 +15,9 @@ public final class HostFunction extends LuaFunction {
         void run(HostCall call);
     }
 
+    /// Stands for a Java object of this size among the values that a function keeps.
+    public record KeptBytes(long bytes) {}
+
     final Body body;
     /// Values that the body refers to, so that they count as memory of each run that can call it.
     final @Nullable Object[] kept;

@@ -87,8 +87,10 @@ final class LiveMemory {
                     upvalue.visit = visit;
                     bytes += 32;
                     reach(upvalue.get());
+                    reach(upvalue.owner());
                 }
             }
+            case HostFunction.KeptBytes kept -> bytes += kept.bytes();
             case null, default -> {}
         }
     }
@@ -103,6 +105,12 @@ final class LiveMemory {
         for (var constant : prototype.constants) {
             reach(constant);
         }
+        for (var local : prototype.locals) {
+            reach(local.name());
+        }
+        for (var name : prototype.upvalueNames) {
+            reach(name);
+        }
         for (var inner : prototype.functions) {
             reach(inner);
         }
@@ -112,10 +120,7 @@ final class LiveMemory {
         switch (object) {
             case LuaTable table -> {
                 reach(table.metatable);
-                for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
-                    reach(table.keyAt(slot));
-                    reach(table.valueAt(slot));
-                }
+                table.forEachReference(this::reach);
             }
             case LuaClosure closure -> {
                 for (var upvalue : closure.upvalues) {
@@ -130,8 +135,8 @@ final class LiveMemory {
             case Coroutine coroutine -> {
                 coroutine.clearUnused();
                 bytes += coroutine.stackBytes();
-                for (int i = 0; i < coroutine.used(); i++) {
-                    reach(coroutine.stack[i]);
+                for (var value : coroutine.stack) {
+                    reach(value);
                 }
             }
             default -> {}

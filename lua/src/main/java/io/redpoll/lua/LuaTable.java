@@ -1,6 +1,7 @@
 package io.redpoll.lua;
 
 import java.util.Arrays;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A table: an array for the keys 1 to n, and a hash table for the others.
@@ -447,6 +448,16 @@ public final class LuaTable {
 
     private static long slotBytes(int arrayCount, int nodeCount) {
         return (long) arrayCount * ARRAY_SLOT_BYTES + (long) nodeCount * NODE_BYTES;
+    }
+
+    /// Visits all keys and values in memory. The key of a removed entry stays there until its node is reused.
+    void forEachReference(Consumer<@Nullable Object> visitor) {
+        for (var value : array) {
+            visitor.accept(value);
+        }
+        for (var keyOrValue : nodes) {
+            visitor.accept(keyOrValue);
+        }
     }
 
     /// The size of the table in bytes, without its keys and values.

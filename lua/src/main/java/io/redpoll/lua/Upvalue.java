@@ -19,6 +19,12 @@ final class Upvalue {
         this.index = index;
     }
 
+    /// The coroutine that this variable keeps alive; null once it is closed.
+    @Nullable
+    Coroutine owner() {
+        return owner;
+    }
+
     int index() {
         return index;
     }

@@ -44,12 +44,17 @@ final class LuaPattern {
     LuaPattern(LuaRun run, byte[] source, boolean mayBeAnchored) {
         this.source = source;
         this.end = lengthOfText(source);
-        run.charge((end + 1L) * ITEM_BYTES);
+        run.charge(bytes());
         kinds = new byte[end + 1];
         repeats = new byte[end + 1];
         values = new int[end + 1];
         isAnchored = mayBeAnchored && at(0) == '^';
         read(isAnchored ? 1 : 0);
+    }
+
+    /// An upper estimate of the pattern's memory.
+    long bytes() {
+        return (end + 1L) * ITEM_BYTES;
     }
 
     static int lengthOfText(byte[] source) {

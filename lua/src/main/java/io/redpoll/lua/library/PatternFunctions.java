@@ -108,9 +108,10 @@ final class PatternFunctions {
     void gmatch(HostCall call) {
         var subject = call.string(1);
         var source = call.string(2);
-        var matches = new Matches(subject, pattern(call, source, false));
+        var pattern = pattern(call, source, false);
+        var matches = new Matches(subject, pattern);
         call.run().charge(120);
-        call.push(new HostFunction(matches::next, subject, source));
+        call.push(new HostFunction(matches::next, subject, source, new HostFunction.KeptBytes(pattern.bytes())));
     }
 
     /// The state of one iterator of `gmatch`.
@@ -150,7 +151,9 @@ final class PatternFunctions {
         }
         var pattern = pattern(call, source, true);
         var replacement = new Replacement(call, subject, pattern, given);
+        call.run().hold(pattern.bytes());
         int count = replacement.run(most);
+        call.run().hold(-pattern.bytes());
         call.push(replacement.text.toLuaString());
         call.push((double) count);
     }

@@ -57,7 +57,9 @@ public final class TableLibrary {
         var function = call.function(2);
         for (int slot = table.nextSlot(-1); slot >= 0; ) {
             var key = table.keyAt(slot);
+            call.push(key); // so that its memory counts if the function removes it
             var result = call.call(function, key, table.valueAt(slot));
+            call.pop();
             if (result != null) {
                 call.push(result);
                 return;

@@ -30,7 +30,7 @@ final class TableSort {
     private boolean isLess(@Nullable Object a, @Nullable Object b) {
         call.run().checkpoint();
         if (order != null) {
-            return LuaValues.isTrue(call.call(order, a, b));
+            return isLessByScript(a, b);
         }
         if (a instanceof Double x && b instanceof Double y) {
             return x < y;
@@ -38,7 +38,17 @@ final class TableSort {
         if (a instanceof LuaString x && b instanceof LuaString y) {
             return x.compareTo(y) < 0;
         }
-        return call.isLess(a, b);
+        return isLessByScript(a, b);
+    }
+
+    /// Keeps both values on the stack, so that their memory counts even if the script removes them from the table.
+    private boolean isLessByScript(@Nullable Object a, @Nullable Object b) {
+        call.push(a);
+        call.push(b);
+        boolean isLess = order == null ? call.isLess(a, b) : LuaValues.isTrue(call.call(order, a, b));
+        call.pop();
+        call.pop();
+        return isLess;
     }
 
     private void set(int index, @Nullable Object value) {
@@ -109,6 +119,7 @@ final class TableSort {
                 }
                 atUp = table.get(++up);
             }
+            call.push(atUp); // so that its memory counts
             var atDown = table.get(--down);
             while (isLess(pivot, atDown)) {
                 if (down < low) {
@@ -116,6 +127,7 @@ final class TableSort {
                 }
                 atDown = table.get(--down);
             }
+            call.pop();
             if (down < up) {
                 break;
             }

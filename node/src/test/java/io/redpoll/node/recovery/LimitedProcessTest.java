@@ -105,6 +105,37 @@ class LimitedProcessTest {
         assertTrue(reply.startsWith("-OOM"), reply);
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "local s = big() t[i] = {[s] = 1} t[i][s] = nil",
+                "t[i] = loadstring('local ' .. string.rep('x', 1e5), 'name')",
+                "t[i] = string.gmatch('', pattern)",
+                "t[i] = wrap(function() local s, x = big(), 1 yield(function() return x end) end)()",
+                "t[i] = wrap(function() do local a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u, v, w, x"
+                        + " x = big() end yield() end) t[i]()",
+                "local function f() string.gsub('', pattern, f) end f()",
+                "local function f() local u = {big(), 1}"
+                        + " table.sort(u, function(a, b) a, b, u[1] = nil f() end) end f()",
+                "local function f() local u = {[big()] = 1}"
+                        + " table.foreach(u, function(k) u[k] = nil k = nil u.a = 1 f() end) end f()"
+            })
+    void valuesThatAScriptCannotReadAnyMoreCountWhileTheyAreKept(String step) throws IOException {
+        var reply = client.ask("EVAL \"local t, wrap, yield = {}, coroutine.wrap, coroutine.yield"
+                + " local pattern = string.rep('[a]?', 3e4) local function big() return string.rep('x', 1e6) end"
+                + " for i = 1, 1000 do " + step + " end\" 0");
+        assertTrue(reply.contains("not enough memory"), reply);
+    }
+
+    @Test
+    void coroutineDoesNotKeepTheFunctionsOfEndedCalls() throws IOException {
+        var script = "local function f() local s = string.rep('x', 1e6); (function() return #s end)() end"
+                + " local t = {} for i = 1, 80 do"
+                + " t[i] = coroutine.wrap(function() f() local a, b, c, d = 1, 1, 1, 1 coroutine.yield() end) t[i]()"
+                + " end return #t";
+        assertEquals(":80", client.ask("EVAL \"" + script + "\" 0"));
+    }
+
     private RespClient connect() throws IOException {
         others.add(new RespClient(node.port));
         return others.getLast();
