@@ -59,7 +59,7 @@ public final class BaseLibrary {
     }
 
     private static void collectGarbage(HostCall call) {
-        String option = call.string(1, LuaString.of("collect")).toString();
+        String option = call.string(1, LuaString.of("collect")).excerpt();
         call.int32(2, 0);
         switch (option) {
             case "stop", "restart", "collect" -> call.push(0);

@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A Lua string: immutable bytes without a character set.
 public final class LuaString implements Comparable<LuaString> {
+    private static final int EXCERPT_BYTES_MAX = 16 << 10;
+
     public static final LuaString EMPTY = new LuaString(new byte[0]);
 
     private final byte[] bytes;
@@ -84,6 +86,11 @@ public final class LuaString implements Comparable<LuaString> {
     @Override
     public int compareTo(LuaString other) {
         return Arrays.compareUnsigned(bytes, other.bytes);
+    }
+
+    /// Like [#toString()], but truncated. For error messages, whose copies are not charged to the script.
+    public String excerpt() {
+        return new String(bytes, 0, Math.min(bytes.length, EXCERPT_BYTES_MAX), StandardCharsets.UTF_8);
     }
 
     /// The bytes decoded as UTF-8, for people. Not every string is valid text.

@@ -38,7 +38,7 @@ final class ProtectedCallState {
         }
         var closure = frame.closure;
         if (closure != null) {
-            error.raisedAt(closure.prototype.source.toString(), DebugInfo.line(frame));
+            error.raisedAt(closure.prototype.source.excerpt(), DebugInfo.line(frame));
         }
         return error;
     }

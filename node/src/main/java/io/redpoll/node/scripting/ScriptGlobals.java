@@ -39,8 +39,8 @@ final class ScriptGlobals {
         var guard = new LuaTable(setUp, 0, 1);
         guard.put(setUp, "__index", new HostFunction(call -> {
             var name = LuaNumbers.asString(call.at(2));
-            throw call.error(
-                    "Script attempted to access nonexistent global variable '" + (name == null ? "(?)" : name) + "'");
+            var shown = name == null ? "(?)" : name.excerpt();
+            throw call.error("Script attempted to access nonexistent global variable '" + shown + "'");
         }));
         guard.setReadonly(true);
         globals.setMetatable(guard);

@@ -136,6 +136,13 @@ class LimitedProcessTest {
         assertEquals(":80", client.ask("EVAL \"" + script + "\" 0"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"loadstring('error()', s)()", "collectgarbage(s)", "return _G[s]"})
+    void errorQuotesOnlyTheStartOfALongName(String script) throws IOException {
+        var reply = client.ask("EVAL \"local s = string.rep(string.char(255), 7.5e6) " + script + "\" 0");
+        assertTrue(reply.startsWith("-ERR") && reply.length() < 1_000_000);
+    }
+
     private RespClient connect() throws IOException {
         others.add(new RespClient(node.port));
         return others.getLast();
