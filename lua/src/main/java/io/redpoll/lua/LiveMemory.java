@@ -26,6 +26,7 @@ final class LiveMemory {
     static long of(LuaRun run) {
         var count = new LiveMemory();
         count.pending.add(run.globals());
+        run.kept.forEach(count::reach);
         for (Coroutine at = run.current; at != null; at = at.resumer) {
             count.reach(at);
         }

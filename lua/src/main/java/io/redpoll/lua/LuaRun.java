@@ -2,6 +2,7 @@ package io.redpoll.lua;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,9 @@ public final class LuaRun {
     private long memory;
     /// Bytes that only the Java variables of host functions refer to, while these functions call back into the script.
     long held;
+
+    /// See [#keep(LuaFunction)].
+    List<LuaFunction> kept = List.of();
     /// When `memory` exceeds this threshold, the live memory is counted again.
     private long memoryMark;
 
@@ -206,6 +210,14 @@ public final class LuaRun {
     /// the callback is over. They were already charged, and count as live memory.
     public void hold(long bytes) {
         held += bytes;
+    }
+
+    /// Counts a function that the embedding program keeps as live memory, for the rest of the run.
+    public void keep(LuaFunction function) {
+        if (kept.isEmpty()) {
+            kept = new ArrayList<>();
+        }
+        kept.add(function);
     }
 
     /// Bytes in use, including garbage.

@@ -156,7 +156,8 @@ public final class FunctionCommands implements Family {
             public void end(LuaRun run) {
                 boolean isCounted;
                 try {
-                    isCounted = library.memory().ran(run, functions.uncountedBytesMax());
+                    long allocatedBytes = run.memory() + ScriptArguments.bytes(call);
+                    isCounted = library.memory().ran(allocatedBytes, functions.uncountedBytesMax());
                 } finally {
                     library.turn().unlock();
                 }

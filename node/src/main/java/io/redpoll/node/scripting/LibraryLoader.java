@@ -211,6 +211,7 @@ final class LibraryLoader {
             throw raise(call, "the functions' names and descriptions take too much memory");
         }
         entryBytes += bytes;
+        call.run().keep(body);
         return new FunctionLibrary.Function(
                 name.toString(), body, flags, description == null ? null : description.toString(), new ScriptHistory());
     }

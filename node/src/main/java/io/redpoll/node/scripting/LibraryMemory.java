@@ -36,10 +36,11 @@ final class LibraryMemory {
 
     /// Called after a function has run.
     ///
+    /// @param allocatedBytes the memory of the run and of its arguments
     /// @param uncountedMax how much its calls may allocate, including garbage, before it is measured again
     /// @return whether the memory was measured again
-    boolean ran(LuaRun run, long uncountedMax) {
-        uncounted += run.memory();
+    boolean ran(long allocatedBytes, long uncountedMax) {
+        uncounted += allocatedBytes;
         if (uncounted <= uncountedMax) {
             return false;
         }

@@ -143,6 +143,24 @@ class LimitedProcessTest {
         assertTrue(reply.startsWith("-ERR") && reply.length() < 1_000_000);
     }
 
+    @Test
+    void registeredFunctionsCountWhileTheirLibraryLoads() throws IOException {
+        var reply = client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal s = 'x' for i = 1, 20 do s = s .. s end"
+                + " for i = 1, 200 do local k = s .. i redis.register_function('f' .. i, function() return k end)"
+                + " end\"");
+        assertTrue(reply.startsWith("-ERR Error registering functions"), reply);
+    }
+
+    @Test
+    void argumentsThatALibraryKeepsCount() throws IOException {
+        client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal t = {}"
+                + " redis.register_function('f', function(_, a) t[#t + 1] = a[1] end)\"");
+        for (int i = 0; i < 5; i++) {
+            client.ask("FCALL f 0 " + "x".repeat(1_000_000));
+        }
+        assertEquals("-ERR library l uses too much memory: load it again", client.ask("FCALL f 0"));
+    }
+
     private RespClient connect() throws IOException {
         others.add(new RespClient(node.port));
         return others.getLast();
