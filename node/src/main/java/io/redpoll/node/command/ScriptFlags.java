@@ -15,6 +15,10 @@ public record ScriptFlags(
         boolean allowStale,
         boolean noCluster,
         boolean crossesSlots) {
+    /// The most parts into which a script's first line or its list of flags is split. The rest stays in the last part,
+    /// which is then invalid.
+    public static final int WORDS_MAX = 256;
+
     /// The flags of a script without a first line `#!lua`.
     public static final ScriptFlags UNDECLARED = new ScriptFlags(false, false, true, true, false, true);
     /// The flags of a script or function that has a declaration without flags.
@@ -60,7 +64,7 @@ public record ScriptFlags(
     ///
     /// @throws CommandException if it names another engine or an unknown flag
     public static ScriptFlags ofFirstLine(String line) {
-        var words = line.substring(2).trim().split("[ \\t\\r]+", -1);
+        var words = line.substring(2).trim().split("[ \\t\\r]+", WORDS_MAX);
         if (words[0].isEmpty()) {
             throw CommandException.error("Invalid engine in script shebang");
         }
@@ -72,7 +76,7 @@ public record ScriptFlags(
             if (!words[i].startsWith("flags=")) {
                 throw CommandException.error("Unknown lua shebang option: " + words[i]);
             }
-            for (var word : words[i].substring("flags=".length()).split(",", -1)) {
+            for (var word : words[i].substring("flags=".length()).split(",", WORDS_MAX)) {
                 if (word.isEmpty()) {
                     continue;
                 }

@@ -64,7 +64,7 @@ final class LibraryLoader {
         if (end == text.length()) {
             throw CommandException.error("Invalid library metadata");
         }
-        var words = List.of(line.stripTrailing().split("[ \t\r]+", -1));
+        var words = List.of(line.stripTrailing().split("[ \t\r]+", ScriptFlags.WORDS_MAX));
         @Nullable String name = null;
         for (var word : words.subList(1, words.size())) {
             if (!word.toLowerCase(Locale.ROOT).startsWith("name=")) {

@@ -161,6 +161,12 @@ class LimitedProcessTest {
         assertEquals("-ERR library l uses too much memory: load it again", client.ask("FCALL f 0"));
     }
 
+    @Test
+    void firstLineOfAScriptHasALimitedNumberOfWords() throws IOException {
+        var reply = client.ask("EVAL \"#!lua" + " flags=no-writes".repeat(300) + "\\nreturn 1\" 0");
+        assertTrue(reply.startsWith("-ERR Unexpected flag"), reply);
+    }
+
     private RespClient connect() throws IOException {
         others.add(new RespClient(node.port));
         return others.getLast();
