@@ -14,6 +14,12 @@ import java.util.Arrays;
 
 /// The buffer for the arguments of a command that a script calls. Used by one thread.
 final class CommandArguments {
+    /// Arrays for more arguments are charged to the script, and are not kept for the next command.
+    private static final int KEPT_MAX = 8192;
+
+    /// The heap memory of a slice and its offset.
+    private static final int ARGUMENT_BYTES = 40;
+
     private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
     private final MemoryReservation room = new MemoryReservation(MemoryCeiling.PROCESS);
     private Slice[] slices = new Slice[16];
@@ -37,6 +43,9 @@ final class CommandArguments {
     /// @throws CommandException if the arguments together are too long
     boolean layOut(HostCall call) {
         int count = call.count();
+        if (count >= KEPT_MAX) {
+            call.run().charge((long) ARGUMENT_BYTES * count);
+        }
         grow(count + 1);
         for (int i = 0; i < count; i++) {
             offsets[i] = text.size();
@@ -64,6 +73,11 @@ final class CommandArguments {
     void clear() {
         room.close();
         text.clear();
+        if (slices.length > KEPT_MAX) {
+            Arrays.fill(slices, KEPT_MAX, slices.length, slices[0]); // the last call still refers to this array
+            slices = Arrays.copyOf(slices, KEPT_MAX);
+            offsets = Arrays.copyOf(offsets, KEPT_MAX);
+        }
     }
 
     private void grow(int count) {
@@ -71,7 +85,7 @@ final class CommandArguments {
             return;
         }
         int old = slices.length;
-        int room = Math.max(count, old * 2);
+        int room = Math.max(count, Math.min(old * 2, KEPT_MAX));
         slices = Arrays.copyOf(slices, room);
         offsets = Arrays.copyOf(offsets, room);
         for (int i = old; i < room; i++) {

@@ -167,6 +167,13 @@ class LimitedProcessTest {
         assertTrue(reply.startsWith("-ERR Unexpected flag"), reply);
     }
 
+    @Test
+    void argumentsOfAScriptsCommandCountTowardsItsMemory() throws IOException {
+        var reply = client.ask("EVAL \"local function f(n, ...) if n == 0 then return redis.call('EXISTS', ...) end"
+                + " return f(n - 1, " + "'a', ".repeat(200) + "...) end return f(1000)\" 0");
+        assertTrue(reply.startsWith("-ERR not enough memory"), reply);
+    }
+
     private RespClient connect() throws IOException {
         others.add(new RespClient(node.port));
         return others.getLast();
