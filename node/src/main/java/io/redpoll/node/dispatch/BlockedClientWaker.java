@@ -200,6 +200,8 @@ final class BlockedClientWaker {
     }
 
     private void retry(KeyWait wait, Call waiting) {
+        // One change may serve thousands of clients. Their limits apply only when the replies reach their event loops.
+        waiting.memory().require(0);
         int at = wait.awaited().firstKey();
         while (!waiting.at(at).sameAs(key)) {
             at++;

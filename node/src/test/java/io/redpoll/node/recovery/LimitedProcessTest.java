@@ -174,6 +174,16 @@ class LimitedProcessTest {
         assertTrue(reply.startsWith("-ERR not enough memory"), reply);
     }
 
+    @Test
+    void repliesToBlockedClientsStopAtTheCeiling() throws IOException {
+        for (int i = 0; i < 400; i++) {
+            connect().sendInline("XREAD BLOCK 0 STREAMS s $");
+        }
+        Await.info(client, "clients", "blocked_clients:400");
+        connect().sendInline("EVAL \"redis.call('XADD', KEYS[1], '*', 'f', string.rep('x', 9e5))\" 1 s");
+        Await.info(client, "clients", "blocked_clients:0");
+    }
+
     private RespClient connect() throws IOException {
         others.add(new RespClient(node.port));
         return others.getLast();
