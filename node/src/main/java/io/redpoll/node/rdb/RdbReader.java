@@ -44,6 +44,8 @@ public final class RdbReader implements AutoCloseable {
     /// The total decompressed size of the strings that were skipped.
     private long expanded;
 
+    private long sharedNameBytes;
+
     public RdbReader(long address, long length) {
         start = address;
         at = address;
@@ -137,6 +139,7 @@ public final class RdbReader implements AutoCloseable {
             case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4 -> {
                 try (var stream = new RdbStreamReader(type, this, sink)) {
                     stream.read();
+                    sharedNameBytes += stream.sharedNameBytes();
                 }
                 yield true;
             }
@@ -255,6 +258,21 @@ public final class RdbReader implements AutoCloseable {
         long bytes = at - here + expanded;
         at = here;
         return bytes;
+    }
+
+    /// The decompressed size of the next string; 0 if it is not compressed. Does not change the position of the reader.
+    public long expandedStringBytes() throws RdbException {
+        long here = at;
+        expanded = 0;
+        skipString();
+        at = here;
+        return expanded;
+    }
+
+    /// The size of the field names that the stream entries read so far share with other entries. The input has them
+    /// once for each chunk, but the store makes its own chunks, and may need a copy for each entry.
+    public long sharedNameBytes() {
+        return sharedNameBytes;
     }
 
     /// The name of a module's type: nine characters of six bits, followed by ten bits for the version (module.c).

@@ -40,6 +40,7 @@ final class RdbStreamReader implements AutoCloseable {
 
     private StreamId last = StreamId.MIN;
     private long count;
+    private long sharedNameBytes;
 
     RdbStreamReader(int type, RdbReader from, RdbSink sink) {
         this.type = type;
@@ -73,6 +74,11 @@ final class RdbStreamReader implements AutoCloseable {
         if (type == RdbType.STREAM_4) {
             producers();
         }
+    }
+
+    /// See [RdbReader#sharedNameBytes()].
+    long sharedNameBytes() {
+        return sharedNameBytes;
     }
 
     /// Reads the idempotent producers. The counters follow the ids in the file, so the sink gets them in a second call
@@ -156,8 +162,9 @@ final class RdbStreamReader implements AutoCloseable {
         chunk.nextNumber(text);
         int names = pairs();
         words.names.open(chunk);
+        long nameBytes = 0;
         for (int i = 0; i < names; i++) {
-            chunk.next(text);
+            nameBytes += chunk.next(text).length();
         }
         if (chunk.nextNumber(text) != 0) {
             throw damaged();
@@ -173,6 +180,7 @@ final class RdbStreamReader implements AutoCloseable {
             }
             chunk.nextNumber(text);
             if ((flags & DELETED) == 0) {
+                sharedNameBytes += isSame ? nameBytes : 0;
                 entry(id, pairs);
             }
         }

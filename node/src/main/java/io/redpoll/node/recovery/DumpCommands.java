@@ -195,6 +195,8 @@ public final class DumpCommands implements Family {
             if (!reader.value(RdbSink.IGNORING) || !reader.isAtEnd()) {
                 throw CommandException.BAD_PAYLOAD;
             }
+            call.expectBytes(reader.sharedNameBytes());
+            call.memory().reserve(reader.sharedNameBytes());
         } catch (RdbException e) {
             throw CommandException.BAD_PAYLOAD;
         }

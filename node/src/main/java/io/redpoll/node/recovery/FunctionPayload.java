@@ -16,6 +16,9 @@ public final class FunctionPayload {
     private static final int VERSION_BYTES = 2;
     private static final int CHECKSUM_BYTES = 8;
 
+    /// No library is longer, so a longer text is refused before it is decompressed.
+    private static final int TEXT_BYTES_MAX = 1 << 20;
+
     private FunctionPayload() {}
 
     /// Converts libraries to this format.
@@ -43,6 +46,9 @@ public final class FunctionPayload {
             while (!reader.isAtEnd()) {
                 if (reader.oneByte() != RdbOpcode.FUNCTION) {
                     throw CommandException.error("given type is not a function");
+                }
+                if (reader.expandedStringBytes() > TEXT_BYTES_MAX) {
+                    throw CommandException.TEXT_TOO_LONG;
                 }
                 visitor.accept(reader.string(text));
             }

@@ -10,6 +10,7 @@ import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,6 +23,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Needs(PROCESS)
 class LimitedProcessTest {
     private static final int LIMIT_MIB = 256;
+
+    /// The end of a DUMP payload: version 11, and no checksum.
+    private static final String FOOTER = "0b000000000000000000";
 
     private final List<RespClient> others = new ArrayList<>();
     private NodeProcess node;
@@ -182,6 +186,31 @@ class LimitedProcessTest {
         Await.info(client, "clients", "blocked_clients:400");
         connect().sendInline("EVAL \"redis.call('XADD', KEYS[1], '*', 'f', string.rep('x', 9e5))\" 1 s");
         Await.info(client, "clients", "blocked_clients:0");
+    }
+
+    @Test
+    void libraryThatIsTooLongIsNotDecompressed() throws IOException {
+        int runs = 1_000_000;
+        var header = "f5c380%08x80%08x".formatted(2 + 3 * runs, 1 + 264 * runs);
+        var reply = client.ask("FUNCTION RESTORE " + quoted(header + "0078" + "e0ff00".repeat(runs) + FOOTER));
+        assertEquals("-ERR argument is too long for this command", reply);
+    }
+
+    @Test
+    void fieldNameThatRestoredEntriesShareCountsForEach() throws IOException {
+        var nameOf4Mib = "f000004000" + "78".repeat(4 << 20) + "02808085";
+        var chunk = new StringBuilder("3f0100010101" + nameOf4Mib + "0001");
+        for (int ms = 1; ms <= 63; ms++) {
+            chunk.append("0201%02x01000101010401".formatted(ms));
+        }
+        int bytes = chunk.length() / 2 + 7;
+        var listpack = "80%08x%08xffff%sff".formatted(bytes, Integer.reverseBytes(bytes), chunk);
+        var reply = client.ask("RESTORE k 0 " + quoted("0f0110" + "00".repeat(16) + listpack + "3f3f0000" + FOOTER));
+        assertTrue(reply.startsWith("-OOM"), reply);
+    }
+
+    private static String quoted(String hex) {
+        return '"' + HexFormat.of().withPrefix("\\x").formatHex(HexFormat.of().parseHex(hex)) + '"';
     }
 
     private RespClient connect() throws IOException {
