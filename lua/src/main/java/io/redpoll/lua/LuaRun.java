@@ -36,6 +36,9 @@ public final class LuaRun {
     private final AtomicReference<@Nullable Runnable> interruption = new AtomicReference<>();
 
     private long memory;
+
+    /// The bytes that counts of the live memory have removed from `memory`.
+    private long unreachableBytes;
     /// Bytes that only the Java variables of host functions refer to, while these functions call back into the script.
     long held;
 
@@ -194,7 +197,10 @@ public final class LuaRun {
             memoryMark = doubled;
             return;
         }
-        memory = LiveMemory.of(this) + held + Math.max(wanted, 0);
+        calls.subList(callDepth, calls.size()).clear(); // an ended call still refers to its coroutine
+        long live = LiveMemory.of(this) + held + Math.max(wanted, 0);
+        unreachableBytes += Math.max(0, memory - live);
+        memory = live;
         long nextMark = quota == null
                 ? Math.max(memoryMax, memory + memoryMax / 4)
                 : memory + Math.max(memory / 4, memoryMax / 32);
@@ -223,6 +229,11 @@ public final class LuaRun {
     /// Bytes in use, including garbage.
     public long memory() {
         return memory;
+    }
+
+    /// Like [#memory()], including what the run cannot reach any more. A library of functions may still keep that.
+    public long allocatedBytes() {
+        return memory + unreachableBytes;
     }
 
     /// Size in bytes of the code and variables that functions keep alive.

@@ -156,7 +156,7 @@ public final class FunctionCommands implements Family {
             public void end(LuaRun run) {
                 boolean isCounted;
                 try {
-                    long allocatedBytes = run.memory() + ScriptArguments.bytes(call);
+                    long allocatedBytes = run.allocatedBytes() + ScriptArguments.bytes(call);
                     isCounted = library.memory().ran(allocatedBytes, functions.uncountedBytesMax());
                 } finally {
                     library.turn().unlock();

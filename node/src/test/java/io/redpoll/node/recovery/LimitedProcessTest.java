@@ -209,6 +209,26 @@ class LimitedProcessTest {
         assertTrue(reply.startsWith("-OOM"), reply);
     }
 
+    @Test
+    void endedHostCallsDoNotKeepTheirCoroutines() throws IOException {
+        var script = "local function g() local s = string.rep('x', 1e6) coroutine.yield() end"
+                + " local function f(n) if n > 0 then pcall(f, n - 1) else coroutine.wrap(g)() end end"
+                + " for n = 100, 1, -1 do f(n) end return 1";
+        assertEquals(":1", client.ask("EVAL \"" + script + "\" 0"));
+    }
+
+    @Test
+    void variablesOfALibraryCountAfterATailCall() throws IOException {
+        client.ask("CONFIG SET script-memory-limit 4000100");
+        client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal t = {}"
+                + " local function g() local a, b, c, d, e, f = 1, 1, 1, 1, 1, 1 pcall(string.rep, 'x', 4e6) end"
+                + " redis.register_function('f', function() t[#t + 1] = string.rep('x', 1e6) return g() end)\"");
+        for (int i = 0; i < 5; i++) {
+            client.ask("FCALL f 0");
+        }
+        assertEquals("-ERR library l uses too much memory: load it again", client.ask("FCALL f 0"));
+    }
+
     private static String quoted(String hex) {
         return '"' + HexFormat.of().withPrefix("\\x").formatHex(HexFormat.of().parseHex(hex)) + '"';
     }
