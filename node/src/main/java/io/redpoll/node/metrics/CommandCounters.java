@@ -46,7 +46,7 @@ public final class CommandCounters {
     private void track(int command, long tookNs) {
         var histogram = latencies[command];
         if (histogram == null) {
-            histogram = new LatencyHistogram();
+            histogram = LatencyHistogram.offHeap();
             latencies[command] = histogram;
         }
         histogram.add(tookNs, 1);
@@ -74,7 +74,7 @@ public final class CommandCounters {
         Arrays.fill(failed, 0);
         for (var histogram : latencies) {
             if (histogram != null) {
-                histogram.clear();
+                histogram.clear(); // a new one for each command would be megabytes of garbage
             }
         }
     }

@@ -1,5 +1,8 @@
 package io.redpoll.node.metrics;
 
+import java.nio.ByteOrder;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 
 /// A histogram of durations: nanoseconds, to two significant digits, up to a second.
@@ -14,20 +17,25 @@ public final class LatencyHistogram {
     private static final int WIDTH_1 = 256;
     private static final int HALF_BITS = 7;
     private static final int HALF = 1 << HALF_BITS;
+
     private static final int BUCKETS = index(NS_MAX) + 1;
-    private static final int PAGE_BITS = 5;
-    private static final int PAGE_BUCKETS = 1 << PAGE_BITS;
+    private static final long[] ZEROS = new long[BUCKETS];
 
-    /// Stands for each page that has no event yet. Never written.
-    private static final long[] EMPTY_PAGE = new long[PAGE_BUCKETS];
-
-    /// Allocated at first use: all pages take 24 KB, and each thread has a histogram for each command.
-    private final long[][] pages = new long[Math.ceilDiv(BUCKETS, PAGE_BUCKETS)][];
-
+    private final LongBuffer counts;
     private long total;
 
+    /// A histogram in the heap, for temporary use.
     public LatencyHistogram() {
-        Arrays.fill(pages, EMPTY_PAGE);
+        this(LongBuffer.allocate(BUCKETS));
+    }
+
+    private LatencyHistogram(LongBuffer counts) {
+        this.counts = counts;
+    }
+
+    /// A histogram outside the heap. Each thread keeps one of 24 KB for each command, which could fill a small heap.
+    static LatencyHistogram offHeap() {
+        return new LatencyHistogram(ByteBuffer.allocateDirect(BUCKETS * Long.BYTES).order(ByteOrder.nativeOrder()).asLongBuffer());
     }
 
     /// Counts an event that happened `times` times.
@@ -36,23 +44,14 @@ public final class LatencyHistogram {
     }
 
     private void addAt(int index, long times) {
-        var page = pages[index >> PAGE_BITS];
-        if (page == EMPTY_PAGE) {
-            page = new long[PAGE_BUCKETS];
-            pages[index >> PAGE_BITS] = page;
-        }
-        page[index & (PAGE_BUCKETS - 1)] += times;
+        counts.put(index, counts.get(index) + times);
         total += times;
-    }
-
-    private long countAt(int index) {
-        return pages[index >> PAGE_BITS][index & (PAGE_BUCKETS - 1)];
     }
 
     /// Sets all counters to 0.
     public void clear() {
         if (total > 0) {
-            Arrays.fill(pages, EMPTY_PAGE);
+            counts.put(0, ZEROS);
             total = 0;
         }
     }
@@ -60,10 +59,7 @@ public final class LatencyHistogram {
     /// Adds the counts of another histogram.
     public void addAll(LatencyHistogram other) {
         for (int i = 0; i < BUCKETS; i++) {
-            long count = other.countAt(i);
-            if (count != 0) {
-                addAt(i, count);
-            }
+            addAt(i, other.counts.get(i));
         }
     }
 
@@ -78,8 +74,8 @@ public final class LatencyHistogram {
         long wanted = Math.max(1, (long) (percent / 100 * total + 0.5));
         long seen = 0;
         int at = 0;
-        while (at < BUCKETS - 1 && seen + countAt(at) < wanted) {
-            seen += countAt(at++);
+        while (at < BUCKETS - 1 && seen + counts.get(at) < wanted) {
+            seen += counts.get(at++);
         }
         return percent == 0 ? lowest(at) : highest(at);
     }
@@ -92,7 +88,7 @@ public final class LatencyHistogram {
         for (long bound = 1024; seen < total && bound <= 2 * NS_MAX; bound *= 2) {
             int last = index(bound);
             while (next <= last && next < BUCKETS) {
-                seen += countAt(next++);
+                seen += counts.get(next++);
             }
             if (seen > before) {
                 level.is(highest(last) / 1000, seen);

@@ -66,10 +66,10 @@ class LatencyHistogramTest {
     }
 
     @Test
-    void rarelyUsedHistogramsAreSmall() {
+    void histogramsOfAThreadTakeLittleHeap() {
         long bytes = Allocations.bytesOf(() -> {
             for (int i = 0; i < 400; i++) {
-                new LatencyHistogram().add(1000, 1);
+                LatencyHistogram.offHeap().add(1000, 1);
             }
         });
         assertTrue(bytes < 1 << 20, bytes + " bytes");
