@@ -8,7 +8,6 @@ import io.redpoll.node.command.ShrinkingSet;
 import io.redpoll.proto.bytes.Glob;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
-import java.lang.ref.Reference;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -89,11 +88,8 @@ public final class Channels {
                 return deliver(Kind.CHANNEL, name, message);
             }
         }
-        var kept = name.kept();
-        try {
-            return publish(name, kept.outside(), message);
-        } finally {
-            Reference.reachabilityFence(kept);
+        try (var buffer = new NameBuffer()) {
+            return publish(name, buffer.of(name), message);
         }
     }
 
@@ -143,14 +139,19 @@ public final class Channels {
 
     /// The patterns that match a channel's name, with their subscribers.
     private List<Map.Entry<Name, Set<Subscriber>>> matches(Slice channel) {
+        if (patternCount() == 0) {
+            return List.of();
+        }
         var matches = new ArrayList<Map.Entry<Name, Set<Subscriber>>>();
         long compared = 0;
-        for (var entry : listeners(Kind.PATTERN).entrySet()) {
-            int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_MAX : REPEATED_BYTES_MAX;
-            int result = entry.getKey().compare(channel, repeatedMax);
-            compared += Math.abs(result);
-            if (result > 0) {
-                matches.add(entry);
+        try (var buffer = new NameBuffer()) {
+            for (var entry : listeners(Kind.PATTERN).entrySet()) {
+                int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_MAX : REPEATED_BYTES_MAX;
+                int result = Glob.compare(buffer.of(entry.getKey()), channel, false, repeatedMax);
+                compared += Math.abs(result);
+                if (result > 0) {
+                    matches.add(entry);
+                }
             }
         }
         return matches;
@@ -173,7 +174,7 @@ public final class Channels {
         if (!subscriber.to(kind).contains(name)) {
             session.hold(heapBytes(name));
             subscriber.to(kind).add(name);
-            listeners(kind).compute(name.kept(), (same, before) -> {
+            listeners(kind).compute(name, (same, before) -> {
                 var set = before == null ? new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet) : before;
                 set.add(subscriber);
                 return set;
@@ -270,15 +271,13 @@ public final class Channels {
         var found = new HashSet<Session>();
         for (var kind : Kind.values()) {
             listeners(kind).forEach((name, subscribers) -> {
-                try {
+                try (var buffer = new NameBuffer()) {
+                    var bytes = buffer.of(name);
                     for (var subscriber : subscribers) {
-                        var session = subscriber.session();
-                        if (!permission.allows(session, name.outside(), kind == Kind.PATTERN)) {
-                            found.add(session);
+                        if (!permission.allows(subscriber.session(), bytes, kind == Kind.PATTERN)) {
+                            found.add(subscriber.session());
                         }
                     }
-                } finally {
-                    Reference.reachabilityFence(name);
                 }
             });
         }
@@ -288,9 +287,11 @@ public final class Channels {
     /// The channels that have subscribers, not counting pattern subscriptions.
     List<Name> active(Kind kind, @Nullable NamePattern pattern) {
         var found = new ArrayList<Name>();
-        for (var name : listeners(kind).keySet()) {
-            if (pattern == null || name.isMatchedBy(pattern)) {
-                found.add(name);
+        try (var buffer = new NameBuffer()) {
+            for (var name : listeners(kind).keySet()) {
+                if (pattern == null || pattern.matches(buffer.of(name))) {
+                    found.add(name);
+                }
             }
         }
         return found;
