@@ -1,9 +1,8 @@
 package io.redpoll.node.metrics;
 
-import java.nio.ByteOrder;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.LongBuffer;
-import java.util.Arrays;
 
 /// A histogram of durations: nanoseconds, to two significant digits, up to a second.
 ///
@@ -35,7 +34,9 @@ public final class LatencyHistogram {
 
     /// A histogram outside the heap. Each thread keeps one of 24 KB for each command, which could fill a small heap.
     static LatencyHistogram offHeap() {
-        return new LatencyHistogram(ByteBuffer.allocateDirect(BUCKETS * Long.BYTES).order(ByteOrder.nativeOrder()).asLongBuffer());
+        return new LatencyHistogram(ByteBuffer.allocateDirect(BUCKETS * Long.BYTES)
+                .order(ByteOrder.nativeOrder())
+                .asLongBuffer());
     }
 
     /// Counts an event that happened `times` times.

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 public final class Functions {
     private record Loaded(Map<String, FunctionLibrary> libraries, Map<String, FunctionLibrary> byFunction) {}
 
-    /// The heap memory that all libraries together may use.
-    static final long HEAP_BYTES_MAX = Math.min(32L << 20, HeapBudget.FUNCTIONS.bytesMax());
+    /// The heap memory that all libraries together may use. The rest of their share is for what they add until they
+    /// are [measured again][#uncountedBytesMax()].
+    static final long HEAP_BYTES_MAX = Math.min(32L << 20, HeapBudget.FUNCTIONS.bytesMax() / 5 * 4);
 
     private static final int LIBRARY_HEAP_BYTES = 2048;
     private static final int UNCOUNTED_BYTES_MAX = 1 << 20;
@@ -58,7 +59,7 @@ public final class Functions {
     /// than an equal share are unloaded, the largest first.
     synchronized void enforceLimit() {
         updateAccount();
-        while (heap.usedBytes() > HEAP_BYTES_MAX) {
+        while (heapBytes(libraries()) > HEAP_BYTES_MAX) {
             var largest = libraries().stream()
                     .filter(library -> !library.memory().isEmpty())
                     .max(Comparator.comparingLong(Functions::heapBytes))
@@ -71,7 +72,7 @@ public final class Functions {
     }
 
     private void updateAccount() {
-        heap.charge(heapBytes(libraries()) - heap.usedBytes());
+        heap.charge(heapBytes(libraries()) + libraryCount() * uncountedBytesMax() - heap.usedBytes());
     }
 
     /// Adds a library.

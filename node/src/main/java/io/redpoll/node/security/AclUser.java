@@ -52,9 +52,9 @@ public final class AclUser implements User {
         bytes = ownBytes(name) + next.bytes();
     }
 
-    /// The heap that a user takes without its rules.
+    /// The heap that a user takes without its rules. The configuration has a second copy of its text.
     static long ownBytes(String name) {
-        return (long) OBJECT_BYTES + name.length();
+        return OBJECT_BYTES + 2L * name.length();
     }
 
     /// An estimate of the heap that the user takes.

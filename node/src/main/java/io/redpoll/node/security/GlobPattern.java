@@ -26,7 +26,7 @@ final class GlobPattern {
     }
 
     long heapBytes() {
-        return (long) OBJECT_BYTES + text.length();
+        return OBJECT_BYTES + 2L * text.length(); // with the copy for CONFIG REWRITE
     }
 
     boolean matches(Slice name) {

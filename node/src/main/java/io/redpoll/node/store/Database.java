@@ -17,9 +17,9 @@ final class Database {
     /// The size of the arrays of one database.
     private static final int ARRAY_BYTES = HashSlot.COUNT * (2 * Long.BYTES + 3 * Integer.BYTES);
 
-    /// How many databases have their arrays in the heap, where sums over all slots are fastest: 16 with the default
+    /// How many databases have their arrays in the heap, where sums over all slots are fastest: 4 with the default
     /// heap. The other databases take memory only for the pages that are written.
-    private static final int IN_HEAP_MAX = Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / ARRAY_BYTES, 1, 16);
+    private static final int IN_HEAP_MAX = Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / ARRAY_BYTES, 1, 4);
 
     final int number;
 

@@ -49,11 +49,11 @@ class RetainedHeapTest {
                     50,
                     "FUNCTION LOAD \"#!lua name=l@\\nlocal t = {} redis.register_function('f@', function()"
                             + " for i = 1, 1500 do t[i] = {i .. ''} end end)\"\r\nFCALL f@ 0"),
-            new Load("names of users", 1, 100, "ACL SETUSER @" + LONG),
+            new Load("names of users", 1, 70, "ACL SETUSER @" + LONG),
             new Load(
                     "rules of users",
                     1,
-                    40,
+                    25,
                     "ACL SETUSER u@" + NAMES.substring(0, 5_000).replace(" ", " ~")),
             new Load("failed logins", 1, 200, "AUTH @" + LONG + " x"),
             new Load("databases", 1, 100, "SELECT @\r\nSET k v"),
@@ -76,7 +76,9 @@ class RetainedHeapTest {
     @Test
     void retainedHeapIsCharged(@TempDir Path directory) throws Exception {
         var log = directory.resolve("node.log");
-        try (var node = new NodeProcess(directory, log, NodeProcess.launchCommand(), "--databases", "100");
+        var command = new ArrayList<>(NodeProcess.launchCommand());
+        command.add(1, "-XX:MarkSweepDeadRatio=0"); // otherwise a collection leaves some garbage in place
+        try (var node = new NodeProcess(directory, log, command, "--databases", "100");
                 var observer = new RespClient(node.port)) {
             var excesses = new ArrayList<String>();
             long before = unchargedBytes(node, observer);
