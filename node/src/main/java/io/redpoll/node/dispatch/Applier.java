@@ -42,6 +42,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// Slices for more arguments than this are not kept for the next batch.
     private static final int ARGUMENTS_KEPT_MAX = 1024;
 
+    /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
+    private static final int PARSED_BYTES_MAX = 256 << 10;
+
     private final @Nullable Consumer<String> failed;
     private final Clock clock;
     private final CommandFinder finder;
@@ -103,16 +106,22 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// @throws IllegalStateException if the payload is not a command that can be run: the record is damaged, or
     ///     from a newer version
     public void apply(int db, long address, int length) {
-        read(address, length);
+        long end = address + length;
+        long next = read(address, end);
         session.db(db);
-        lockAll(requests.count());
+        lockAll(next, end);
         try {
-            for (int i = 0; i < requests.count(); i++) {
-                run(i);
+            if (next == end) {
+                runParsed();
+            } else {
+                for (long at = address; at < end; ) {
+                    at = read(at, end);
+                    runParsed();
+                }
             }
         } finally {
             held.release();
-            session.reply().truncate(0);
+            requests.shrink();
             notifier.invalidator().endBatch();
         }
     }
@@ -246,19 +255,20 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             runHeld(command);
         } finally {
             held.release();
-            session.reply().truncate(0);
             notifier.invalidator().endBatch();
         }
     }
 
-    private void read(long address, int length) {
+    /// Parses the next commands of a record into `requests`, and returns the address after them.
+    private long read(long from, long end) {
         requests.clear();
         reader.forget();
-        long end = reader.read(address, address + length, requests, Integer.MAX_VALUE);
-        if (end != address + length) {
-            throw new IllegalStateException("a record of " + length + " bytes is not a sequence of complete commands: "
+        long next = reader.read(from, end, requests, end - from > PARSED_BYTES_MAX ? 1 : Integer.MAX_VALUE);
+        if (next == from && from < end) {
+            throw new IllegalStateException("a record is not a sequence of complete commands: "
                     + (reader.error() == null ? "it ends too early" : reader.error()));
         }
+        return next;
     }
 
     private Command find(int request) {
@@ -273,8 +283,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         return found;
     }
 
-    private void lockAll(int count) {
-        if (count == 1) {
+    /// Locks the slots of the parsed commands, and of those from `next` on, which it parses in their place.
+    private void lockAll(long next, long end) {
+        if (requests.count() == 1 && next == end) {
             var only = find(0);
             if (only.hasOneKey() && requests.arguments(0) > only.firstKey) {
                 held.hold(name.point(requests.address(0, only.firstKey), requests.length(0, only.firstKey))
@@ -283,8 +294,22 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             }
         }
         held.begin();
+        boolean everything = addParsedSlots();
+        for (long at = next; at < end; ) {
+            at = read(at, end);
+            everything |= addParsedSlots();
+        }
+        if (everything) {
+            held.holdAll();
+        } else {
+            held.lockAdded();
+        }
+    }
+
+    /// Returns whether a command needs all slots.
+    private boolean addParsedSlots() {
         boolean everything = false;
-        for (int i = 0; i < count; i++) {
+        for (int i = 0; i < requests.count(); i++) {
             var command = find(i);
             call.begin(session, command, requests, i);
             command.findKeys(call, positions);
@@ -293,10 +318,12 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             }
             everything |= !command.hasKeys() && command.isWrite;
         }
-        if (everything) {
-            held.holdAll();
-        } else {
-            held.lockAdded();
+        return everything;
+    }
+
+    private void runParsed() {
+        for (int i = 0; i < requests.count(); i++) {
+            run(i);
         }
     }
 
@@ -325,6 +352,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
                 return;
             }
             throw new IllegalStateException("a record's '" + command.name + "' fails: " + e.getMessage(), e);
+        } finally {
+            session.reply().clear();
         }
     }
 

@@ -1,0 +1,44 @@
+package io.redpoll.node.recovery;
+
+import static io.redpoll.testing.Need.PROCESS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The writes that a master accepts in a small container also fit on its replica, and at a restart.
+@Needs(PROCESS)
+class LimitedReplayTest {
+    private static final int LIMIT_MIB = 256;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void replicaAppliesScriptsWithManyArgumentsOrLargeReplies(@TempDir Path other) throws IOException {
+        try (var master = startMaster();
+                var replica = NodeProcess.limitedTo(LIMIT_MIB, other, "--replicaof", "127.0.0.1 " + master.port);
+                var writer = new RespClient(master.port);
+                var reader = new RespClient(replica.port)) {
+            Await.info(reader, "replication", "master_link_status:up");
+            writer.ask("EVAL \"local t = {} for i = 1, 1000 do t[i] = '' end"
+                    + " for i = 1, 2200 do redis.call('MSET', unpack(t)) redis.call('INCR', 'n') end\" 0");
+            writer.ask("EVAL \"redis.call('RPUSH', 'l', string.rep('x', 5e5))"
+                    + " for i = 1, 500 do redis.call('RPOPLPUSH', 'l', 'l') redis.call('INCR', 'n') end\" 0");
+
+            Await.until("the replica has all writes", () -> reader.ask("GET n").contains("2700"));
+            assertEquals(":1", reader.ask("LLEN l"));
+            assertTrue(replica.peakMib() < LIMIT_MIB);
+        }
+    }
+
+    private NodeProcess startMaster() throws IOException {
+        return NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--appendfsync", "always");
+    }
+}
