@@ -8,7 +8,9 @@ import java.util.Arrays;
 /// are not copied.
 final class CommandBatch {
     private static final int COMMANDS_MAX = 2048;
-    private static final int ARGUMENTS_MAX = 16_384;
+
+    /// A batch with more arguments is full. No command may have more, because a batch keeps its arrays.
+    static final int ARGUMENTS_MAX = 16_384;
 
     private final Command[] commands = new Command[COMMANDS_MAX];
     private final int[] databases = new int[COMMANDS_MAX];

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the commands of a file on all cores. The slot of a key determines which thread (lane) runs its commands, so
-/// they stay in order. A command that does not have exactly one key runs alone, after all commands before it. No other
-/// thread may use the keyspace meanwhile.
+/// they stay in order. A command that does not have exactly one key, or has very many arguments, runs alone, after all
+/// commands before it. No other thread may use the keyspace meanwhile.
 ///
 /// Used by the thread that reads the file.
 public final class Replay implements AutoCloseable {
@@ -43,7 +43,7 @@ public final class Replay implements AutoCloseable {
     /// @throws IllegalStateException if an earlier command could not be run
     public void apply(int db, Slice[] arguments, int count) {
         var command = alone.find(arguments, count);
-        if (command.hasOneKey() && count > command.firstKey) {
+        if (command.hasOneKey() && count > command.firstKey && count <= CommandBatch.ARGUMENTS_MAX) {
             lane(arguments[command.firstKey].slot()).batch().add(command, db, arguments, count);
         } else {
             finish();

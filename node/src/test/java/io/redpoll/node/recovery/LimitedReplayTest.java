@@ -38,7 +38,26 @@ class LimitedReplayTest {
         }
     }
 
+    @Test
+    void restartsAfterManyCommandsWithManyArguments() throws IOException {
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            for (int i = 0; i < 14; i++) {
+                client.ask("RPUSH " + (i % 2 == 0 ? "a" : "b") + " 1".repeat(150_000));
+            }
+        }
+        assertAfterRestart(":1050000", "LLEN b");
+    }
+
     private NodeProcess startMaster() throws IOException {
         return NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--appendfsync", "always");
+    }
+
+    private void assertAfterRestart(String expected, String command) throws IOException {
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            assertEquals(expected, client.ask(command));
+            assertTrue(master.peakMib() < LIMIT_MIB);
+        }
     }
 }
