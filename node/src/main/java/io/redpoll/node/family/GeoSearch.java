@@ -477,10 +477,9 @@ final class GeoSearch {
         var removal = call.journalAs(2);
         removal.bulk(JournalKeywords.DEL);
         removal.bulk(key);
-        var record = call.journalAs(2 + 2 * found.count());
-        record.bulk(JournalKeywords.ZADD);
-        record.bulk(key);
+        var journalled = new JournalledElements(call, JournalKeywords.ZADD, key, found.count(), 2);
         while (found.next()) {
+            var record = journalled.next();
             record.real(found.score());
             record.bulk(found.member());
         }

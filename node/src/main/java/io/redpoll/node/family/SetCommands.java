@@ -208,7 +208,8 @@ public final class SetCommands implements Family {
         var member = set.random();
         call.expectReply(member.length(), 1);
         call.reply().bulk(member);
-        journalRemoval(call, 1);
+        call.journalAs(3).bulk(JournalKeywords.SREM);
+        call.record().bulk(call.at(1));
         call.record().bulk(member);
         set.remove(member);
         set.changed(Event.SPOP);
@@ -233,9 +234,11 @@ public final class SetCommands implements Family {
             try (var chosen = call.setBuilder().begin()) {
                 choose(set, wanted, chosen);
                 reply(call, wanted, chosen::elements);
-                journalRemoval(call, wanted);
+                var journalled = new JournalledElements(call, JournalKeywords.SREM, key, wanted, 1);
                 for (var each = chosen.elements(); each.next(); ) {
-                    call.record().bulk(each.name());
+                    journalled.next().bulk(each.name());
+                }
+                for (var each = chosen.elements(); each.next(); ) {
                     set.remove(each.name());
                 }
             }
@@ -277,11 +280,6 @@ public final class SetCommands implements Family {
         for (var all = members.get(); all.next(); ) {
             call.reply().bulk(all.name());
         }
-    }
-
-    private static void journalRemoval(Call call, int members) {
-        call.journalAs(2 + members).bulk(JournalKeywords.SREM);
-        call.record().bulk(call.at(1));
     }
 
     final Command srandmember = reads("srandmember key [count]")

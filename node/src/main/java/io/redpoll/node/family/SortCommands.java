@@ -330,13 +330,9 @@ public final class SortCommands implements Family {
     private static void journal(Call call, SortRows values, Slice target) {
         call.journalAs(2).bulk(JournalKeywords.DEL);
         call.record().bulk(target);
-        if (values.count() > 0) {
-            var record = call.journalAs(2 + values.count());
-            record.bulk(JournalKeywords.RPUSH);
-            record.bulk(target);
-            for (int i = 0; i < values.count(); i++) {
-                record.bulk(values.element(i));
-            }
+        var journalled = new JournalledElements(call, JournalKeywords.RPUSH, target, values.count(), 1);
+        for (int i = 0; i < values.count(); i++) {
+            journalled.next().bulk(values.element(i));
         }
     }
 }

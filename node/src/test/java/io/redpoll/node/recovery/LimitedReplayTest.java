@@ -8,9 +8,12 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// The writes that a master accepts in a small container also fit on its replica, and at a restart.
 @Needs(PROCESS)
@@ -47,6 +50,26 @@ class LimitedReplayTest {
             }
         }
         assertAfterRestart(":1050000", "LLEN b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SPOP s 20001, SCARD s, :4999",
+        "SORT s STORE d, LLEN d, :25000",
+        "GEOSEARCHSTORE d g FROMLONLAT 1 1 BYRADIUS 1 km, ZCARD d, :25000"
+    })
+    void largeResultIsJournalledAsSeveralCommands(String write, String read, String expected) throws IOException {
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            client.ask("EVAL \"for i = 1, 25000 do redis.call('SADD', 's', i)"
+                    + " redis.call('GEOADD', 'g', 1, 1, i) end\" 0");
+            client.send(write);
+            client.skip();
+        }
+        try (var lines = Files.lines(directory.resolve("appendonlydir/appendonly.aof.1.incr.aof"))) {
+            assertTrue(lines.noneMatch(line -> line.startsWith("*") && Integer.parseInt(line.substring(1)) > 20_000));
+        }
+        assertAfterRestart(expected, read);
     }
 
     private NodeProcess startMaster() throws IOException {

@@ -38,7 +38,7 @@ class RestartTest {
         }
     }
 
-    /// The journal has the SPOP as one command with a million arguments.
+    /// The journal has the SPOP as one record with a million arguments.
     @Test
     void aMillionPoppedMembersAreReadAgain() throws IOException {
         try (var node = new NodeProcess(directory, "--appendonly", "yes", "--appendfsync", "always");

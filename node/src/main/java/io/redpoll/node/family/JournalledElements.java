@@ -1,0 +1,39 @@
+package io.redpoll.node.family;
+
+import io.redpoll.node.command.Call;
+import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.resp.RespWriter;
+
+/// Journals any number of elements as a series of commands of limited size, because replay needs heap memory for each
+/// argument of a command. Use it before changing anything: the record may be refused.
+final class JournalledElements {
+    private static final int ELEMENTS_MAX = 8_000;
+
+    private final Call call;
+    private final Slice command;
+    private final Slice key;
+    private final int count;
+    private final int words;
+    private int written;
+
+    /// @param words the number of arguments for each element
+    JournalledElements(Call call, Slice command, Slice key, int count, int words) {
+        call.memory().reserve(2L * key.length() * (count / ELEMENTS_MAX)); // each command repeats the key
+        this.call = call;
+        this.command = command;
+        this.key = key;
+        this.count = count;
+        this.words = words;
+    }
+
+    /// Begins the next element; the caller then writes its words.
+    RespWriter next() {
+        if (written % ELEMENTS_MAX == 0) {
+            var record = call.journalAs(2 + words * Math.min(ELEMENTS_MAX, count - written));
+            record.bulk(command);
+            record.bulk(key);
+        }
+        written++;
+        return call.record();
+    }
+}
