@@ -46,6 +46,9 @@ public final class AclFile {
 
     /// Replaces the file by one that describes the users.
     void write(List<AclUser> users) throws IOException {
+        if (users.stream().anyMatch(user -> user.name().isEmpty())) {
+            throw new IOException("a user with an empty name could not be loaded again");
+        }
         var text = users.stream().map(user -> user + "\n").collect(Collectors.joining());
         DurableFile.write(path, text.getBytes(StandardCharsets.ISO_8859_1));
     }

@@ -97,6 +97,10 @@ final class CommandRules {
             Permissions.requireRoom(rules.size()); // the rule has no effect here, but is listed
         } else {
             allowFirstArgument(name, allows, table, words);
+            // Rules that a later one has revoked count, too, because they are saved and loaded again.
+            var added = "+" + name;
+            var others = rules.stream().filter(known -> known.contains("|") && !known.equals(added));
+            Permissions.requireRoom((int) others.count());
         }
         var list = listed((allows ? "+" : "-") + name);
         boolean isAll = list.stream().allMatch(known -> known.startsWith("+")); // the first one is about all commands
@@ -138,9 +142,7 @@ final class CommandRules {
         var argument = name.substring(bar + 1);
         Permissions.requireName(argument);
         var all = new HashSet<>(words.getOrDefault(command.id(), Set.of()));
-        if (all.add(argument)) {
-            Permissions.requireRoom(words.values().stream().mapToInt(Set::size).sum());
-        }
+        all.add(argument);
         words.put(command.id(), Set.copyOf(all));
     }
 

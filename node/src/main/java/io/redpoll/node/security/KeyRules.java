@@ -85,7 +85,9 @@ final class KeyRules {
             Permissions.requireRoom(next.size());
             next.add(new Rule(new GlobPattern(pattern), reads, writes));
         }
-        return new KeyRules(false, List.copyOf(next));
+        // `%R~*` and `%W~*` together are saved as `~*`, after which no other pattern can be loaded.
+        boolean isAll = next.stream().anyMatch(each -> each.reads && each.writes && each.pattern.text.equals("*"));
+        return isAll ? EVERYTHING : new KeyRules(false, List.copyOf(next));
     }
 
     /// An estimate of the heap that the rules take.

@@ -104,11 +104,18 @@ public final class Users {
     }
 
     /// The users as lines of a configuration file. Each line is a name followed by its rules.
+    ///
+    /// Omits users whose name is not UTF-8. The file cannot hold such names, and two of them could become duplicates.
     public List<List<String>> lines() {
         return users.values().stream()
+                .filter(user -> isUtf8(user.name()))
                 .map(user -> user.toString().substring("user ".length()).getBytes(StandardCharsets.ISO_8859_1))
                 .map(line -> List.of(new String(line, StandardCharsets.UTF_8).split(" ")))
                 .toList();
+    }
+
+    private static boolean isUtf8(String name) {
+        return name.equals(latin(new String(name.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)));
     }
 
     /// Converts lines of a configuration file to the format of [#replaceAll], which has one character for each byte.

@@ -1,0 +1,52 @@
+package io.redpoll.node.security;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.redpoll.node.command.CommandException;
+import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.command.Families;
+import io.redpoll.node.metrics.Clock;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// No user is saved in a form that would keep the process from starting.
+class SavedUsersTest {
+    private static final CommandTable TABLE = Families.table();
+
+    private final Users users = new Users(new AclLog(() -> 0, _ -> "", Clock.SYSTEM, new AuditLog()), () -> false);
+
+    @Test
+    void patternsThatAddUpToAllKeysAreLoaded() {
+        users.set("u", List.of("%W~*", "~a", "%R~*"), TABLE);
+        assertLoads();
+    }
+
+    @Test
+    void binaryNamesDoNotBecomeDuplicates() {
+        users.set(Character.toString(0xfe), List.of(), TABLE);
+        users.set(Character.toString(0xff), List.of(), TABLE);
+        assertLoads();
+    }
+
+    @Test
+    void revokedFirstArgumentsCountTowardsTheLimit() {
+        users.set("u", IntStream.range(0, 1000).mapToObj(i -> "+get|" + i).toList(), TABLE);
+        assertThrows(CommandException.class, () -> users.set("u", List.of("-@fast", "+get|x", "-@fast"), TABLE));
+        assertLoads();
+    }
+
+    @Test
+    void aclFileRefusesAnEmptyName(@TempDir Path directory) {
+        users.set("", List.of(), TABLE);
+        assertThrows(IOException.class, () -> new AclFile(directory.resolve("users.acl")).write(users.all()));
+    }
+
+    private void assertLoads() {
+        assertDoesNotThrow(() -> users.replaceAll(Users.described(users.lines()), TABLE));
+    }
+}
