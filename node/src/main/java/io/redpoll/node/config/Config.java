@@ -186,7 +186,7 @@ public final class Config {
         var exact = pattern.toString();
         var setting = byName.get(Setting.folded(exact));
         if (setting != null) {
-            into.put(exact, print(setting, now));
+            into.put(exact, print(setting, now).intern()); // one copy, however many spellings a client asks for
             return;
         }
         for (var candidate : settings) {

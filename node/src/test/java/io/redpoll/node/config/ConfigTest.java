@@ -2,6 +2,7 @@ package io.redpoll.node.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -104,6 +105,12 @@ class ConfigTest {
                 .entrySet()) {
             assertEquals(Long.toString(unit.getValue()), value(read("maxmemory " + unit.getKey()), "maxmemory"));
         }
+    }
+
+    @Test
+    void spellingsOfANameShareOneCopyOfTheValue() throws Exception {
+        var found = matching(read("save 1 2"), "save", "SAVE");
+        assertSame(found.get("save"), found.get("SAVE"));
     }
 
     @Test
