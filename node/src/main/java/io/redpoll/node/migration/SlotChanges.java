@@ -165,14 +165,17 @@ final class SlotChanges implements AutoCloseable {
     }
 
     private void readRecord(long frame, MigrationBuffer into) throws IOException {
-        requests.clear();
-        parser.read(Frame.payload(frame), Frame.payload(frame) + Frame.length(frame), requests, Integer.MAX_VALUE);
-
-        for (request.index = 0; request.index < requests.count(); request.index++) {
-            if (isRepeated(finder.find(requests, request.index))) {
-                long start = requests.start(request.index);
-                into.add(start, (int) (requests.end(request.index) - start));
+        long end = Frame.payload(frame) + Frame.length(frame);
+        for (long at = Frame.payload(frame); at < end; ) {
+            requests.clear();
+            long next = parser.read(at, end, requests, 1); // all commands of a script may not fit into the heap
+            if (requests.count() == 0) {
+                throw new IOException("a record of the journal is not a sequence of commands");
             }
+            if (isRepeated(finder.find(requests, 0))) {
+                into.add(at, (int) (next - at));
+            }
+            at = next;
         }
         requests.shrink();
     }
@@ -231,16 +234,14 @@ final class SlotChanges implements AutoCloseable {
 
     /// The arguments of one request of a record.
     private final class Request implements Arguments {
-        private int index;
-
         @Override
         public int count() {
-            return requests.arguments(index);
+            return requests.arguments(0);
         }
 
         @Override
         public Slice at(int argument) {
-            return new Slice().point(requests.address(index, argument), requests.length(index, argument));
+            return new Slice().point(requests.address(0, argument), requests.length(0, argument));
         }
     }
 }
