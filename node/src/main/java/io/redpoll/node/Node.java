@@ -444,7 +444,7 @@ public final class Node implements AutoCloseable {
         });
         LOG.log(Level.INFO, "Server initialized");
 
-        member.start(persistence.recovery().start());
+        member.start(persistence.recovery().start(defragmenter::compactIfShortOfMemory));
         persistence.reserveSpace();
         expirer.start();
         defragmenter.start();

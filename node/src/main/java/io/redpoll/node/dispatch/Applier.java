@@ -197,7 +197,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// Applies commands of a file that have one key each.
-    void applyEach(CommandBatch batch) {
+    void applyEach(CommandBatch batch, Runnable afterCommand) {
         for (int i = 0; i < batch.count(); i++) {
             if (i % TOUCHED == 0) {
                 touch(batch, i);
@@ -210,6 +210,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
                 batch.argument(i, argument, arguments[argument]);
             }
             apply(batch.command(i), batch.database(i), arguments, count);
+            afterCommand.run();
         }
         if (arguments.length > ARGUMENTS_KEPT_MAX) {
             arguments = Arrays.copyOf(arguments, ARGUMENTS_KEPT_MAX);

@@ -23,12 +23,15 @@ public final class Replay implements AutoCloseable {
     private static final int BATCHES = 4;
 
     private final Applier alone;
+    private final Runnable afterCommand;
     private final List<Lane> lanes = new ArrayList<>();
     private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
     private long failedCount;
     private String firstFailure = "";
 
-    public Replay(DispatchContext shared, Keyspace keyspace) {
+    /// @param afterCommand run by the thread that has applied a command, while it holds no slot lock
+    public Replay(DispatchContext shared, Keyspace keyspace, Runnable afterCommand) {
+        this.afterCommand = afterCommand;
         alone = Applier.ofFile(shared, keyspace, this::failed);
         for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
             lanes.add(new Lane(Applier.ofFile(shared, keyspace, this::failed), i));
@@ -48,6 +51,7 @@ public final class Replay implements AutoCloseable {
         } else {
             finish();
             alone.apply(command, db, arguments, count);
+            afterCommand.run();
         }
     }
 
@@ -126,7 +130,7 @@ public final class Replay implements AutoCloseable {
             thread.execute(() -> {
                 try {
                     if (failure.get() == null) {
-                        applier.applyEach(batch);
+                        applier.applyEach(batch, afterCommand);
                     }
                 } catch (RuntimeException e) {
                     failure.compareAndSet(null, e);

@@ -100,10 +100,11 @@ public final class Recovery implements AutoCloseable {
 
     /// Loads the append-only file if `appendonly` is on, and continues to write it; otherwise loads the RDB file.
     ///
+    /// @param afterCommand run after each replayed command, by a thread that holds no slot lock
     /// @return what was found in the append-only file; null if `appendonly` is off
     /// @throws IOException if the files cannot be used as they are; the message says what to do
-    public @Nullable AofLoadResult start() throws IOException {
-        var loaded = load();
+    public @Nullable AofLoadResult start(Runnable afterCommand) throws IOException {
+        var loaded = loadAtStart(afterCommand);
         synchronized (this) {
             isLoaded = true;
             try {
@@ -115,7 +116,7 @@ public final class Recovery implements AutoCloseable {
         return loaded;
     }
 
-    private @Nullable AofLoadResult load() throws IOException {
+    private @Nullable AofLoadResult loadAtStart(Runnable afterCommand) throws IOException {
         TemporaryFile.deleteAbandoned(disk, config.directory());
         var snapshot = snapshots.get();
         if (!config.appendOnly()) {
@@ -132,7 +133,7 @@ public final class Recovery implements AutoCloseable {
         }
         AofLoadResult loaded;
         try {
-            loaded = load(dispatch.keyspace());
+            loaded = load(dispatch.keyspace(), afterCommand);
         } catch (IOException e) {
             upgrade.undo();
             throw e;
@@ -282,10 +283,14 @@ public final class Recovery implements AutoCloseable {
     }
 
     private AofLoadResult load(Keyspace into) throws IOException {
+        return load(into, () -> {});
+    }
+
+    private AofLoadResult load(Keyspace into, Runnable afterCommand) throws IOException {
         long began = System.nanoTime();
         forgetLibraries();
         AofLoadResult loaded;
-        try (var replay = new Replay(dispatch, into)) {
+        try (var replay = new Replay(dispatch, into, afterCommand)) {
             loaded = new AofLoader(config, disk).load(new CommandSink() {
                 @Override
                 public void command(int db, Slice[] arguments, int count) {

@@ -29,6 +29,9 @@ public final class Defragmenter implements AutoCloseable {
 
     private static final long ROUND_BYTES_MIN = 64 << 20;
 
+    /// During replay, a round runs only if at least this much more is wasted than after the last one.
+    private static final long REPLAY_WASTE_BYTES_MIN = 8 << 20;
+
     private final Keyspace keyspace;
     private final Slab slab;
     private final KeyspaceConfig config;
@@ -99,6 +102,23 @@ public final class Defragmenter implements AutoCloseable {
         slab.discardEmptyRegions();
         isPurging = true;
         LockSupport.unpark(thread);
+    }
+
+    /// Defragments in the calling thread if the process has less memory left than is wasted. For the replay at the
+    /// start, which frees and allocates faster than a background thread could follow. Called before [#start()] by any
+    /// thread that holds no slot lock.
+    public void compactIfShortOfMemory() {
+        var ceiling = MemoryCeiling.PROCESS;
+        if (ceiling.hasRoom(ceiling.bytes() / 4) || ceiling.hasRoom(wasteBytes())) { // the first check takes no lock
+            return;
+        }
+        synchronized (this) {
+            wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
+            if (wasteBytes() - wasteLeftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.used() / 32)) {
+                round();
+                wasteLeftBytes = wasteBytes();
+            }
+        }
     }
 
     private void run() {

@@ -72,6 +72,19 @@ class LimitedReplayTest {
         assertAfterRestart(expected, read);
     }
 
+    /// The first process has no limit, so that the test need not wait for its defragmentation.
+    @Test
+    void replayDefragments() throws IOException {
+        try (var master = new NodeProcess(directory, "--appendonly", "yes", "--appendfsync", "always");
+                var client = new RespClient(master.port)) {
+            for (int bytes = 2_000; bytes < 14_000; bytes += bytes / 4) {
+                client.ask("EVAL \"local s = ARGV[1] for i = 1, 3e7 / s do redis.call('SETRANGE', s .. i, s, 'x') end"
+                        + " for i = 1, 3e7 / s do if i % 16 > 0 then redis.call('DEL', s .. i) end end\" 0 " + bytes);
+            }
+        }
+        assertAfterRestart(":2001", "STRLEN 200016");
+    }
+
     private NodeProcess startMaster() throws IOException {
         return NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--appendfsync", "always");
     }

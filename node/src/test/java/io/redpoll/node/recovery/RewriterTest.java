@@ -91,7 +91,7 @@ class RewriterTest {
     @Test
     void theFileIsStillWrittenIfItsEndCannotBeSavedBeforeACut() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start();
+            recovery.start(() -> {});
             long cut = write();
             write();
             disk.failFiles("cut-");
@@ -105,7 +105,7 @@ class RewriterTest {
     void afterThreeFailuresTheNextAttemptWaits() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start();
+            recovery.start(() -> {});
             disk.failFiles("base");
             for (int failures = 1; failures <= 3; failures++) {
                 attempt(rewriter, recovery);
@@ -134,7 +134,7 @@ class RewriterTest {
     void theProcessDoesNotEndWithoutTheFirstRewriteAfterAReplacement() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start();
+            recovery.start(() -> {});
             write();
             journal.resetTo(1_000, EpochTable.EMPTY);
             var shutdown = new ShutdownRewrite(recovery, rewriter);
@@ -152,7 +152,7 @@ class RewriterTest {
     void aNewRewriteFollowsIfOneIsInProgress() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start();
+            recovery.start(() -> {});
             synchronized (disk) { // the first rewrite cannot end meanwhile
                 rewriter.request();
                 Await.until("the first rewrite has begun", () -> !rewriter.isRequested());
