@@ -105,7 +105,7 @@ public final class Users {
 
     /// The users as lines of a configuration file. Each line is a name followed by its rules.
     ///
-    /// Omits users whose name is not UTF-8. The file cannot hold such names, and two of them could become duplicates.
+    /// Omits users whose name is not UTF-8. In the file, two such names could become the same.
     public List<List<String>> lines() {
         return users.values().stream()
                 .filter(user -> isUtf8(user.name()))

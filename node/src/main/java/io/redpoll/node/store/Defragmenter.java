@@ -105,8 +105,8 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// Defragments in the calling thread if the process has less memory left than is wasted. For the replay at the
-    /// start, which frees and allocates faster than a background thread could follow. Called before [#start()] by any
-    /// thread that holds no slot lock.
+    /// start, which frees and allocates faster than a background thread could follow. Called before [#start()]
+    /// by any thread that holds no slot lock.
     public void compactIfShortOfMemory() {
         var ceiling = MemoryCeiling.PROCESS;
         if (ceiling.hasRoom(ceiling.bytes() / 4) || ceiling.hasRoom(wasteBytes())) { // the first check takes no lock
