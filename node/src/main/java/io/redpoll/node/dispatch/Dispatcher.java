@@ -565,10 +565,10 @@ public final class Dispatcher implements Runner {
         var command = call.command();
         var session = call.session();
         boolean isShort = isShort(session);
+        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && command.mayAddData), session);
         if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
             memory.holdBack();
         }
-        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && command.mayAddData), session);
     }
 
     /// @param grows whether the command needs memory, so that it is refused if none can be freed

@@ -8,6 +8,9 @@ import io.redpoll.proto.process.MemoryCeiling;
 final class MemoryBackPressure {
     private static final long WAIT_MS_MAX = 5_000;
 
+    /// The clients of a cache expect no error, and a round of defragmentation visits every key.
+    private static final long CACHE_WAIT_MS_MAX = 60_000;
+
     /// After this time without a command, an earlier shortage says nothing about the present one.
     private static final long GAP_MS_MAX = 1_000;
 
@@ -26,7 +29,7 @@ final class MemoryBackPressure {
             evictionLimit.followCeiling();
             shortSinceMs = isShort && Math.abs(nowMs - lastMs) < GAP_MS_MAX ? shortSinceMs : nowMs;
             lastMs = nowMs;
-            isShort = MemoryCeiling.PROCESS.isNear();
+            isShort = MemoryCeiling.PROCESS.isNear() || evictionLimit.isFarExceeded();
         }
     }
 
@@ -36,7 +39,7 @@ final class MemoryBackPressure {
 
     /// Makes the current command start again soon, unless memory has been short for too long.
     void holdBack() {
-        if (lastMs - shortSinceMs < WAIT_MS_MAX) {
+        if (lastMs - shortSinceMs < (evictionLimit.isCache() ? CACHE_WAIT_MS_MAX : WAIT_MS_MAX)) {
             throw Route.MEMORY_IS_SHORT;
         }
     }

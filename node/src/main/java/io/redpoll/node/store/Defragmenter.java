@@ -86,7 +86,7 @@ public final class Defragmenter implements AutoCloseable {
     /// Wakes the defragmenter's thread if too much memory is wasted. Called periodically by a thread that also runs
     /// other checks, because every additional thread that polls costs an idle process CPU time.
     public void wakeIfDue() {
-        keyspace.evictionLimit().countFreeSpace();
+        keyspace.evictionLimit().countFreeSpace(wasteLeftBytes);
         wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
         boolean hasMoreWaste = wasteBytes() - wasteLeftBytes >= config.defrag().ignoreBytes();
         if (sleeps

@@ -12,6 +12,7 @@ public final class EvictionLimit {
     static final long NONE = Long.MAX_VALUE;
 
     private static final long FITTING_BYTES_MAX = ProcessMemoryLimit.ofProcess().dataBytesMax();
+    private static final long DATA_BYTES_MAX = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
 
     /// With a smaller `maxmemory`, the few regions that are always partly empty would count as fragmentation.
     private static final long FRAGMENTED_BYTES_MIN = 128L << 20;
@@ -23,6 +24,7 @@ public final class EvictionLimit {
     private volatile long fittingBytes = FITTING_BYTES_MAX;
 
     private volatile long seenRoomBytes;
+    private volatile long lastingWasteBytes;
 
     /// The free space in spans that counts as data.
     private volatile long countedBytes;
@@ -40,23 +42,37 @@ public final class EvictionLimit {
                 : Math.min(fittingBytes, configured - Math.min(countedBytes, configured / 8));
     }
 
-    /// Adapts the limit to the memory that everything else in the process leaves to the allocator. A tenth of that is
-    /// for the free space that defragmentation does not remove. Fast.
+    /// Adapts the limit to the memory that everything else in the process leaves to the allocator. At least a ninth of
+    /// that is for the free space that defragmentation does not remove. Fast.
     public void followCeiling() {
-        long room = MemoryCeiling.PROCESS.roomBytes();
+        long room = MemoryCeiling.PROCESS.spareBytes();
         if (room != seenRoomBytes) {
             seenRoomBytes = room;
-            fittingBytes = Math.clamp((slab.reserved() + room) / 10 * 9, FITTING_BYTES_MAX / 2, FITTING_BYTES_MAX);
+            long available = slab.reserved() + room;
+            long forData = available - Math.max(available / 9, lastingWasteBytes);
+            fittingBytes = Math.clamp(forData, FITTING_BYTES_MAX / 2, FITTING_BYTES_MAX);
         }
+    }
+
+    /// Whether the data has passed the limit by so much that it takes the memory of the heap and the buffers.
+    public boolean isFarExceeded() {
+        return slab.used() > DATA_BYTES_MAX;
+    }
+
+    /// Whether any key may be evicted, so that there is always room in the end.
+    public boolean isCache() {
+        var policy = config.policy();
+        return policy != EvictionPolicy.NOEVICTION && !policy.onlyVolatile();
     }
 
     /// Lets a cache evict more while free space takes the allocator more than a tenth above `maxmemory`. That is only
     /// useful while defragmentation runs, and must never make a write fail. Called periodically.
-    void countFreeSpace() {
+    ///
+    /// @param wasteLeftBytes the free space that the last defragmentation has left
+    void countFreeSpace(long wasteLeftBytes) {
+        lastingWasteBytes = wasteLeftBytes;
         long configured = config.maxmemoryBytes();
-        var policy = config.policy();
-        boolean isCache = policy != EvictionPolicy.NOEVICTION && !policy.onlyVolatile();
-        countedBytes = isCache && config.defrag().active() && configured >= FRAGMENTED_BYTES_MIN
+        countedBytes = isCache() && config.defrag().active() && configured >= FRAGMENTED_BYTES_MIN
                 ? Math.max(0, Math.max(0, slab.reserved() - Math.max(configured, slab.used())) - configured / 10)
                 : 0;
     }

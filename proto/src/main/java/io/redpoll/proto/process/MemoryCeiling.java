@@ -71,7 +71,12 @@ public final class MemoryCeiling {
 
     /// Whether so little is left that new writes should wait. The rest is for those that have begun.
     public boolean isNear() {
-        return !hasRoom(bytes / 32);
+        return spareBytes() < 0;
+    }
+
+    /// How much more the process may use until it [is near][#isNear()] the ceiling.
+    public long spareBytes() {
+        return roomBytes() - bytes / 32;
     }
 
     /// Keeps other callers from reserving this memory, until [#release(long)].
