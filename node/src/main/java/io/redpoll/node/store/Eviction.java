@@ -27,6 +27,9 @@ final class Eviction {
     /// About the number of keys in the largest slot.
     private int largest;
 
+    /// Whether the current run has met a slot that will soon be free, as all are when a snapshot begins.
+    private boolean wasLockedBriefly;
+
     Eviction(Keyspace keyspace, KeyspaceConfig config, Access access, KeyTable table) {
         this.keyspace = keyspace;
         this.config = config;
@@ -36,7 +39,7 @@ final class Eviction {
 
     /// Evicts keys until memory is below the limit, or until the time limit for one command is reached.
     ///
-    /// @return false if no more keys can be evicted
+    /// @return false if no more keys can be evicted, not even by the next command
     boolean run() {
         return run(System.nanoTime() + tenacityNs());
     }
@@ -64,10 +67,12 @@ final class Eviction {
         int before = access.database();
         int vain = policy == EvictionPolicy.NOEVICTION ? VAIN_MAX : 0;
         int evicted = 0;
+        wasLockedBriefly = false;
         access.begin(chooseDatabase(policy), access.nowMs());
         while (vain < VAIN_MAX && keyspace.isOverLimitExactly()) {
             if (evictOne(policy)) {
                 vain = 0;
+                wasLockedBriefly = false;
                 evicted++;
                 if (evicted % EVICTED_AT_ONCE == 0 && System.nanoTime() - deadlineNs > 0) {
                     break;
@@ -78,7 +83,7 @@ final class Eviction {
             }
         }
         access.begin(before, access.nowMs());
-        return vain < VAIN_MAX || !keyspace.isOverLimitExactly();
+        return vain < VAIN_MAX || wasLockedBriefly || !keyspace.isOverLimitExactly();
     }
 
     /// Chooses a database at random, in proportion to the number of keys that can be evicted. If only one is in use, it
@@ -112,6 +117,7 @@ final class Eviction {
         var database = table.database();
         int slot = chooseSlot(policy.onlyVolatile() ? database.volatiles : database.counts);
         if (slot < 0 || !keyspace.locks().tryLock(slot)) {
+            wasLockedBriefly |= slot >= 0 && !keyspace.locks().isHeldForLong(slot);
             return false;
         }
         try {

@@ -49,6 +49,19 @@ class EvictionTest {
         return "{" + index % 50 + "}" + (generation * KEYS + index);
     }
 
+    @Test
+    void writeIsNotRefusedWhileASnapshotBegins() {
+        store.config.policy(EvictionPolicy.ALLKEYS_LRU);
+        fill();
+
+        store.keyspace.locks().lockAll();
+        try {
+            assertTrue(store.keyspace.evict(store.access));
+        } finally {
+            store.keyspace.locks().unlockAll();
+        }
+    }
+
     private int lower() {
         int left = 0;
         for (int i = 0; i < KEYS / 2; i++) {
