@@ -1,5 +1,7 @@
 package io.redpoll.node;
 
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.node.memory.Slab;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigFileException;
@@ -102,7 +104,9 @@ public final class Main {
         ProcessMemoryLimit.ofProcess()
                 .warning(KeyspaceDirectives.maxmemoryBytes(config))
                 .ifPresent(LOG::warning);
-        var node = new Node(config);
+        var slab = new Slab();
+        limitMemory(config.follow(KeyspaceDirectives::maxmemoryBytes, next -> limitMemory(next, slab)), slab);
+        var node = new Node(config, slab);
         systemd.report(node::progress, node::isAlive);
         node.shutdown().onEnd(systemd::stopping);
         handleSignals(node.shutdown(), config);
@@ -113,6 +117,10 @@ public final class Main {
         role.set(node::role);
         HeapCleaner.start();
         systemd.ready("Ready to accept connections");
+    }
+
+    private static void limitMemory(long maxmemoryBytes, Slab slab) {
+        MemoryCeiling.PROCESS.limitTo(() -> ProcessMemoryLimit.ofProcess().bytesFor(maxmemoryBytes, slab.reserved()));
     }
 
     private static RedisLogFormatter lines(Supplier<Character> role, ProcessConfig settings) {

@@ -168,14 +168,14 @@ public final class Node implements AutoCloseable {
 
     /// Makes a node that does not serve yet, see [#start()].
     ///
+    /// @param slab the allocator for the data; must not be shared with another node
     /// @throws IOException if its directory cannot be used
-    Node(Config config) throws IOException {
-        this(config, Disk.system(), new Slab(), new LoopWatch(MonotonicClock.SYSTEM), Node::stopAtOnce);
+    Node(Config config, Slab slab) throws IOException {
+        this(config, Disk.system(), slab, new LoopWatch(MonotonicClock.SYSTEM), Node::stopAtOnce);
     }
 
-    /// Like [#Node(Config)].
+    /// Like [#Node(Config, Slab)].
     ///
-    /// @param slab the allocator for the data; must not be shared with another node
     /// @param loops receives the event loops, to monitor them
     /// @param fatal called if writing the append-only file fails: no write must be acknowledged after that
     Node(Config config, Disk device, Slab slab, LoopWatch loops, Consumer<IOException> fatal) throws IOException {

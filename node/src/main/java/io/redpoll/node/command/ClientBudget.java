@@ -283,6 +283,25 @@ public final class ClientBudget {
         if (!hasRoom(0) || MemoryCeiling.PROCESS.isNear()) {
             closeLargest(buffersMax(ofAll()), true);
         }
+        if (MemoryCeiling.isFilledBySockets()) {
+            resetFullestSockets();
+        }
+    }
+
+    /// Closes the clients for which the kernel keeps most, until the others take only a small part of the memory.
+    private synchronized void resetFullestSockets() {
+        var holders = sessions.all().stream()
+                .map(session -> new Holder(session, session.connection().socketBytes()))
+                .sorted(Comparator.comparingLong(Holder::bytes))
+                .toList();
+        long totalBytes = 0;
+        for (var holder : holders) {
+            totalBytes += holder.bytes();
+            if (totalBytes > MemoryCeiling.PROCESS.bytes() / 32) {
+                holder.session().connection().reset();
+                close(holder);
+            }
+        }
     }
 
     /// Closes the clients that use the most memory, until the total is within `bytesMax`. As in Redis, replicas

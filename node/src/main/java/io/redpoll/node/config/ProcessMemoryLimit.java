@@ -26,6 +26,12 @@ public record ProcessMemoryLimit(long bytes) {
     /// With a lower limit, the program itself may need more than its share.
     private static final long RECOMMENDED_BYTES_MIN = 256 * MIB;
 
+    /// The memory for the JVM and for buffers that a process without a container has, however small `maxmemory` is.
+    private static final long DERIVED_BYTES_MIN = 1024 * MIB;
+
+    /// A larger `maxmemory` is more than any machine has, so nothing is derived from it.
+    private static final long MAXMEMORY_BYTES_MAX = 1L << 50;
+
     /// The limit that bin/launch found.
     public static ProcessMemoryLimit ofProcess() {
         return new ProcessMemoryLimit(MemoryCeiling.LIMIT_BYTES);
@@ -38,6 +44,15 @@ public record ProcessMemoryLimit(long bytes) {
                         || !(ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system)
                 ? process
                 : new ProcessMemoryLimit(system.getTotalMemorySize());
+    }
+
+    /// The limit of the process. Without a container, it is twice `maxmemory` and 1 GiB, or 0 without `maxmemory`.
+    ///
+    /// @param dataBytes replaces `maxmemory` if it is larger, as on a replica or after `maxmemory` was lowered
+    public long bytesFor(long maxmemoryBytes, long dataBytes) {
+        return bytes > 0 || maxmemoryBytes == 0 || maxmemoryBytes > MAXMEMORY_BYTES_MAX
+                ? bytes
+                : 2 * Math.max(maxmemoryBytes, dataBytes) + DERIVED_BYTES_MIN;
     }
 
     /// The default of `maxmemory`; 0 if there is no limit.

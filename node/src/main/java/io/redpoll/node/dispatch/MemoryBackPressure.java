@@ -25,7 +25,9 @@ final class MemoryBackPressure {
 
     /// Called before each batch of commands.
     void update(long nowMs) {
-        if (MemoryCeiling.LIMIT_BYTES > 0) {
+        if (MemoryCeiling.PROCESS.bytes() == 0) {
+            isShort = false;
+        } else {
             evictionLimit.followCeiling();
             shortSinceMs = isShort && Math.abs(nowMs - lastMs) < GAP_MS_MAX ? shortSinceMs : nowMs;
             lastMs = nowMs;

@@ -2,7 +2,6 @@ package io.redpoll.node.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
@@ -58,6 +57,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// If more bytes than this at the start of a buffer have been processed, the rest is copied to a smaller buffer.
     private static final int USED_BYTES_MAX = 64 * 1024;
+
+    /// Shorter replies fill the kernel's buffers so slowly that the periodic check of the clients' memory is enough.
+    private static final int UNCOUNTED_REPLY_BYTES_MAX = 2048;
 
     private static final int NAME_BYTES_LOGGED_MAX = 100;
 
@@ -407,7 +409,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         flushDeferred();
         if (event instanceof ChannelInputShutdownEvent) {
-            context.close();
+            SocketBuffers.close(channel);
         }
     }
 
@@ -460,10 +462,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Sends replies, after those that are held.
     private void send(ByteBuf bytes) {
         int capacity = bytes.capacity();
+        boolean mayFillSocket = bytes.readableBytes() > UNCOUNTED_REPLY_BYTES_MAX;
         countSent(bytes);
         replies.send(bytes, gate.condition(session));
         checkOutput();
-        if (outputBytes() > 0) {
+        if (mayFillSocket || outputBytes() > 0) {
             sessions.budget().buffersGrew(session, capacity);
         }
     }
@@ -482,7 +485,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (replies.isEmpty()) {
             leave();
             channel.writeAndFlush(channel.alloc().buffer(0))
-                    .addListener(successor == null ? ChannelFutureListener.CLOSE : sent -> execute(this::detach));
+                    .addListener(successor == null ? _ -> SocketBuffers.close(channel) : _ -> execute(this::detach));
         }
         if (counted && channel.isActive() && outputBytes() > 0) {
             sessions.add(session); // until it has read its replies, it counts towards all limits
@@ -680,12 +683,23 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     @Override
+    public void reset() {
+        SocketBuffers.dropOnClose(channel);
+        close();
+    }
+
+    @Override
     public void close() {
-        channel.close();
+        SocketBuffers.close(channel);
         if (channel.eventLoop().inEventLoop() && !running) {
             session.closing();
             dropRequests(); // at once, because the loop may read thousands of sockets before it runs its tasks
         }
+    }
+
+    @Override
+    public long socketBytes() {
+        return SocketBuffers.bytes(channel);
     }
 
     @Override

@@ -45,6 +45,9 @@ public final class EvictionLimit {
     /// Adapts the limit to the memory that everything else in the process leaves to the allocator. At least a ninth of
     /// that is for the free space that defragmentation does not remove. Fast.
     public void followCeiling() {
+        if (FITTING_BYTES_MAX == NONE) {
+            return; // a ceiling that is derived from maxmemory always has room for the data
+        }
         long room = MemoryCeiling.PROCESS.spareBytes();
         if (room != seenRoomBytes) {
             seenRoomBytes = room;

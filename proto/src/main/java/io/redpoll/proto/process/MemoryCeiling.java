@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/// The most memory that the process may use before the kernel kills it, and how much of that is left.
+/// The most memory that the process may use, and how much of that is left.
 ///
 /// The memory in use is measured, not added up, so that no structure can be forgotten. The less is left, the more often
 /// it is measured. Code that allocates in small steps asks [#hasRoom(long)] between them. Code that allocates much at
@@ -14,8 +14,10 @@ public final class MemoryCeiling {
     /// The limit of the container or the systemd unit, as bin/launch found it; 0 if there is none.
     public static final long LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
 
-    public static final MemoryCeiling PROCESS = new MemoryCeiling(
-            LIMIT_BYTES, LIMIT_BYTES == 0 ? () -> 0 : new CommittedMemory(LIMIT_BYTES), MonotonicClock.SYSTEM);
+    private static final CommittedMemory COMMITTED =
+            new CommittedMemory(LIMIT_BYTES, System.getProperty("redpoll.memory-stat"));
+
+    public static final MemoryCeiling PROCESS = new MemoryCeiling(LIMIT_BYTES, COMMITTED, MonotonicClock.SYSTEM);
 
     /// The [#roomBytes()] of a process without a limit. Sums with it do not overflow.
     private static final long UNLIMITED = Long.MAX_VALUE / 4;
@@ -31,9 +33,10 @@ public final class MemoryCeiling {
     private static final long INTERVAL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final int cores = Runtime.getRuntime().availableProcessors();
-    private final long bytes;
     private final LongSupplier usedBytes;
     private final MonotonicClock clock;
+    private LongSupplier limitBytes;
+    private volatile long bytes;
     private volatile long roomBytes;
     private volatile long validUntilNs;
     private final AtomicLong reservedBytes = new AtomicLong();
@@ -41,10 +44,28 @@ public final class MemoryCeiling {
     /// @param limitBytes 0 for none
     /// @param usedBytes measures the process; called by one thread at a time
     public MemoryCeiling(long limitBytes, LongSupplier usedBytes, MonotonicClock clock) {
-        this.bytes = limitBytes - Math.clamp(limitBytes / 4 - MARGIN_BYTES, 0, MARGIN_BYTES) - limitBytes / 100;
+        this.limitBytes = () -> limitBytes;
+        this.bytes = below(limitBytes);
         this.usedBytes = usedBytes;
         this.clock = clock;
         this.validUntilNs = clock.nowNs();
+    }
+
+    private static long below(long limitBytes) {
+        return limitBytes - Math.clamp(limitBytes / 4 - MARGIN_BYTES, 0, MARGIN_BYTES) - limitBytes / 100;
+    }
+
+    /// Replaces the limit.
+    ///
+    /// @param nextBytes read at each measurement, until it returns 0 for no limit
+    public synchronized void limitTo(LongSupplier nextBytes) {
+        limitBytes = nextBytes;
+        measure();
+    }
+
+    /// Whether the process is short of memory, and the kernel's socket buffers are a large part of it.
+    public static boolean isFilledBySockets() {
+        return !PROCESS.hasRoom(PROCESS.bytes / 16) && COMMITTED.socketBytes() > PROCESS.bytes / 32;
     }
 
     /// The ceiling; 0 if there is none.
@@ -62,7 +83,7 @@ public final class MemoryCeiling {
 
     /// Like [#roomBytes()], without the reservations. One that is being filled counts twice.
     public long unreservedBytes() {
-        return roomBytes() - reservedBytes.get();
+        return bytes == 0 ? UNLIMITED : roomBytes() - reservedBytes.get();
     }
 
     public boolean hasRoom(long moreBytes) {
@@ -82,30 +103,25 @@ public final class MemoryCeiling {
     /// Keeps other callers from reserving this memory, until [#release(long)].
     ///
     /// @return false if it does not fit; nothing is reserved then
-    public boolean tryReserve(long moreBytes) {
-        if (bytes == 0) {
-            return true;
-        }
-        synchronized (this) {
-            boolean fits = reservedBytes.get() + moreBytes <= measure();
-            reservedBytes.addAndGet(fits ? moreBytes : 0);
-            return fits;
-        }
+    public synchronized boolean tryReserve(long moreBytes) {
+        boolean fits = bytes == 0 || moreBytes <= measure() - reservedBytes.get();
+        reservedBytes.addAndGet(fits ? moreBytes : 0);
+        return fits;
     }
 
     /// Ends a reservation, when its memory has been filled or is not needed any more.
-    public void release(long reserved) {
+    public synchronized void release(long reserved) {
         if (bytes != 0) {
-            synchronized (this) {
-                measure();
-                reservedBytes.addAndGet(-reserved);
-            }
+            measure();
         }
+        reservedBytes.addAndGet(-reserved);
     }
 
     private synchronized long measure() {
-        long room = bytes - usedBytes.getAsLong();
+        long ceiling = below(limitBytes.getAsLong());
+        long room = ceiling == 0 ? UNLIMITED : ceiling - usedBytes.getAsLong();
         roomBytes = room;
+        bytes = ceiling;
         validUntilNs = clock.nowNs() + Math.clamp(room / FILLED_BYTES_PER_NS / cores, INTERVAL_NS_MIN, INTERVAL_NS_MAX);
         return room;
     }

@@ -1,0 +1,53 @@
+package io.redpoll.node.server;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.unix.RawUnixChannelOption;
+import io.redpoll.proto.process.MemoryCeiling;
+import java.nio.ByteOrder;
+
+/// The buffers that the kernel keeps for a socket. With cgroup v2, they count towards a container's memory limit.
+/// Safe for any thread.
+final class SocketBuffers {
+    /// The numbers are Linux's SOL_SOCKET and SO_MEMINFO. The value is an array of 32-bit counters: see sock_diag(7).
+    private static final RawUnixChannelOption MEMORY = new RawUnixChannelOption("SO_MEMINFO", 1, 55, 6 * Integer.BYTES);
+
+    private static final int RECEIVED_OFFSET = 0;
+    private static final int UNSENT_OFFSET = 5 * Integer.BYTES;
+
+    private SocketBuffers() {}
+
+    /// Their size; 0 if it is not known. Needs a system call.
+    static long bytes(Channel channel) {
+        try {
+            var counters = channel.isOpen() ? channel.config().getOption(MEMORY) : null;
+            if (counters == null) {
+                return 0;
+            }
+            counters.clear().order(ByteOrder.nativeOrder());
+            return (long) counters.getInt(RECEIVED_OFFSET) + counters.getInt(UNSENT_OFFSET);
+        } catch (ChannelException closed) {
+            return 0;
+        }
+    }
+
+    /// Makes the kernel drop unsent bytes when the channel is closed. It would otherwise keep them for minutes.
+    static void dropOnClose(Channel channel) {
+        try {
+            if (channel.isOpen()) {
+                channel.config().setOption(ChannelOption.SO_LINGER, 0);
+            }
+        } catch (ChannelException closed) {
+            // Another thread has closed it meanwhile.
+        }
+    }
+
+    /// Closes a channel, and drops its unsent bytes if the process is short of memory.
+    static void close(Channel channel) {
+        if (MemoryCeiling.isFilledBySockets()) {
+            dropOnClose(channel);
+        }
+        channel.close();
+    }
+}

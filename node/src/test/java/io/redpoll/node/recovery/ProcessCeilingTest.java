@@ -1,0 +1,85 @@
+package io.redpoll.node.recovery;
+
+import org.junit.jupiter.api.AfterEach;
+import static io.redpoll.testing.Need.PROCESS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.RespClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Where the ceiling of a process comes from, and what counts towards it.
+@Needs(PROCESS)
+class ProcessCeilingTest {
+    private final List<RespClient> slowClients = new ArrayList<>();
+
+    @TempDir
+    private Path directory;
+
+    @AfterEach
+    void disconnect() throws IOException {
+        for (var client : slowClients) {
+            client.close();
+        }
+    }
+
+    @Test
+    void withoutAContainerMaxmemoryLimitsTheProcess() throws IOException {
+        try (var node = start();
+                var client = new RespClient(node.port)) {
+            client.ask("CONFIG SET maxmemory 100mb");
+            client.ask("SETRANGE large 50000000 x");
+
+            requestWithoutReading(node, client, 32);
+
+            assertTrue(node.peakMib() < 2 * 100 + 1024, node.peakMib() + " MiB");
+            client.ask("CONFIG SET maxmemory 0");
+            assertEquals(0, client.info("mem_ceiling"));
+        }
+    }
+
+    /// The test writes the kernel's file, so that it also runs without cgroup v2.
+    @Test
+    void clientsWhoseSocketsFillTheContainerAreReset() throws IOException {
+        var stat = Files.writeString(directory.resolve("memory.stat"), "anon 1\nsock 000000000\n");
+        try (var node = start("-Dredpoll.memory-limit=" + (256 << 20), "-Dredpoll.memory-stat=" + stat);
+                var client = new RespClient(node.port)) {
+            client.ask("SETRANGE large 500000 x");
+            requestWithoutReading(node, client, 60);
+            assertEquals(0, client.info("evicted_clients"));
+
+            Files.writeString(stat, "anon 1\nsock 200000000\n", StandardOpenOption.WRITE);
+
+            Await.until("half of the clients are closed", () -> client.info("evicted_clients") >= 30);
+            assertThrows(IOException.class, () -> {
+                for (var slow : slowClients) {
+                    slow.skip();
+                }
+            });
+        }
+    }
+
+    private NodeProcess start(String... jvmOptions) throws IOException {
+        var command = new ArrayList<>(NodeProcess.launchCommand());
+        command.addAll(2, List.of(jvmOptions));
+        return new NodeProcess(directory, directory.resolve("node.log"), command);
+    }
+
+    private void requestWithoutReading(NodeProcess node, RespClient observer, int count) throws IOException {
+        for (int i = 1; i <= count; i++) {
+            slowClients.add(new RespClient(node.port));
+            slowClients.getLast().send("GET large");
+            Await.info(observer, "commandstats", "cmdstat_get:calls=" + i + ",");
+        }
+    }
+}
