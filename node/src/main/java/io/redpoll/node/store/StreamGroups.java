@@ -65,7 +65,8 @@ public final class StreamGroups {
         var id = new StreamId(ms, seq);
         var last = group.last();
         boolean skipsNothing = !last.isBefore(content.first()) && !content.hasDeletedBehind(last);
-        set(group, id, group.read() != StreamGroup.UNKNOWN && skipsNothing ? group.read() + 1 : content.readUpTo(id));
+        boolean isCounted = group.read() != StreamGroup.UNKNOWN && skipsNothing;
+        set(group, id, isCounted ? Streams.incremented(group.read()) : content.readUpTo(id));
     }
 
     /// Adds a new consumer.

@@ -189,8 +189,13 @@ public final class Streams {
             StreamRoot.setId(root, StreamRoot.FIRST, id.ms(), id.seq());
         }
         StreamRoot.setLength(root, StreamRoot.length(root) + 1);
-        StreamRoot.setAdded(root, StreamRoot.added(root) + 1);
+        StreamRoot.setAdded(root, incremented(StreamRoot.added(root)));
         StreamRoot.setId(root, StreamRoot.LAST, id.ms(), id.seq());
+    }
+
+    /// Adds one to a counter that a client may have set to its maximum. A file with a negative one cannot be loaded.
+    static long incremented(long counter) {
+        return counter == Long.MAX_VALUE ? counter : counter + 1;
     }
 
     private boolean isFull(long textBytes, int pairs) {
@@ -462,7 +467,7 @@ public final class Streams {
     public void set(StreamId last, long added, StreamId deleted) {
         changes++;
         StreamRoot.setId(root(), StreamRoot.LAST, last.ms(), last.seq());
-        StreamRoot.setAdded(root(), added);
+        StreamRoot.setAdded(root(), Math.max(added, StreamRoot.length(root()))); // RESTORE may pass any number
         StreamRoot.setId(root(), StreamRoot.DELETED, deleted.ms(), deleted.seq());
         groups.limitReads();
     }
