@@ -162,6 +162,9 @@ public final class ClusterScanCommands implements Family {
         }
         var keys = call.keys();
         call.expect(STEPS_TO_DELETE * keys.countInSlot(slot));
+        long[] bytes = {0};
+        keys.keysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += Long.BYTES + key.length());
+        call.memory().reserve(2 * bytes[0]); // for the record, and for its copy in the journal
         var copy = new NativeBytes();
         for (var names = nextNames(call, slot); !names.isEmpty(); names = nextNames(call, slot)) {
             var record = call.journalAs(1 + names.size());

@@ -369,11 +369,11 @@ final class GeoSearch {
                 found.put(member, isDescending ? -distance : distance);
                 return --left[0] > 0;
             });
+            found.sort();
         } catch (RuntimeException e) {
             found.close();
             throw e;
         }
-        found.sort();
         return found;
     }
 
@@ -479,7 +479,7 @@ final class GeoSearch {
         removal.bulk(key);
         var journalled = new JournalledElements(call, JournalKeywords.ZADD, key, found.count(), 2);
         while (found.next()) {
-            var record = journalled.next();
+            var record = journalled.next(found.member());
             record.real(found.score());
             record.bulk(found.member());
         }

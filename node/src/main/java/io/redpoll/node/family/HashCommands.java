@@ -332,7 +332,7 @@ public final class HashCommands implements Family {
             }
             return;
         }
-        var chosen = RandomChoice.of(hash.count(), count);
+        var chosen = RandomChoice.of(call, hash.count(), count);
         beginFields(call, chosen.count(), withValues);
         var all = hash.elements();
         for (int i = 0; all.next(); i++) {

@@ -87,6 +87,7 @@ public final class HashExpiryCommands implements Family {
         var condition = call.at(3);
         boolean isConditional = condition.is("NX") || condition.is("XX") || condition.is("GT") || condition.is("LT");
         int first = firstField(call, isConditional ? 4 : 3, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
+        reserveCopies(call, first, at);
         var changed = new Changed(call, first);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
@@ -101,6 +102,18 @@ public final class HashExpiryCommands implements Family {
             }
         }
         changed.endExpiry(hash, at);
+    }
+
+    /// Reserves memory for the fields from `first` on: a value is copied when it gets or loses its expiry time.
+    private static void reserveCopies(Call call, int first, long atMs) {
+        var hash = call.hashes();
+        long bytes = 0;
+        for (int i = first; i < call.count(); i++) {
+            boolean isCopied = (hash.expiresAt(call.at(i)) == Strings.NO_EXPIRY) != (atMs == Strings.NO_EXPIRY);
+            var value = isCopied ? hash.get(call.at(i)) : null;
+            bytes += value == null ? 0 : value.length();
+        }
+        call.memory().reserve(bytes);
     }
 
     /// @param current the field's current expiry time; [Strings#NO_EXPIRY] counts as later than any time
@@ -189,6 +202,7 @@ public final class HashExpiryCommands implements Family {
         var hash = call.hashes();
         hash.claim(call.at(1));
         int first = firstField(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
+        reserveCopies(call, first, Strings.NO_EXPIRY);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
             long current = hash.expiresAt(call.at(i));

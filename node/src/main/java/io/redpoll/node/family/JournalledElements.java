@@ -8,6 +8,7 @@ import io.redpoll.proto.resp.RespWriter;
 /// argument of a command. Use it before changing anything: the record may be refused.
 final class JournalledElements {
     private static final int ELEMENTS_MAX = 8_000;
+    private static final int STEP_BYTES = 2 << 20;
 
     private final Call call;
     private final Slice command;
@@ -15,6 +16,7 @@ final class JournalledElements {
     private final int count;
     private final int words;
     private int written;
+    private long reservedBytes;
 
     /// @param words the number of arguments for each element
     JournalledElements(Call call, Slice command, Slice key, int count, int words) {
@@ -27,7 +29,8 @@ final class JournalledElements {
     }
 
     /// Begins the next element; the caller then writes its words.
-    RespWriter next() {
+    RespWriter next(Slice element) {
+        reserve(element);
         if (written % ELEMENTS_MAX == 0) {
             var record = call.journalAs(2 + words * Math.min(ELEMENTS_MAX, count - written));
             record.bulk(command);
@@ -35,5 +38,14 @@ final class JournalledElements {
         }
         written++;
         return call.record();
+    }
+
+    /// Reserves room for the element, and for two more copies of the record: in a transaction and in the journal.
+    private void reserve(Slice element) {
+        long missing = 2L * call.record().size() + 3L * element.length() - reservedBytes;
+        if (missing >= STEP_BYTES) {
+            call.memory().reserve(missing);
+            reservedBytes += missing;
+        }
     }
 }

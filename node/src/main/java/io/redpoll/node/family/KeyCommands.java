@@ -184,7 +184,8 @@ public final class KeyCommands implements Family {
         }
         call.expectValue(call.at(1), BYTES_COPIED_IN_A_STEP);
         if (call.keys().type(call.at(1)) != Type.STRING) { // the store announces the copy of a string
-            call.memory().reserve(call.keys().bytes(call.at(1), Long.MAX_VALUE));
+            long bytes = call.keys().bytes(call.at(1), Long.MAX_VALUE);
+            call.memory().reserve(bytes + bytes / 4); // the copy of a tree may be less dense
         }
         boolean copied = (replace || !call.keys().existsIn(database, call.at(2)))
                 && call.keys().copy(call.at(1), call.at(2), database);

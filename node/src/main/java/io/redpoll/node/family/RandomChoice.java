@@ -1,20 +1,23 @@
 package io.redpoll.node.family;
 
+import io.redpoll.node.command.Call;
 import java.util.BitSet;
 import java.util.concurrent.ThreadLocalRandom;
 
 /// A random selection of indexes, each at most once (Floyd's algorithm).
 final class RandomChoice {
     private final int count;
-    private final BitSet chosen = new BitSet();
+    private final BitSet chosen;
 
-    private RandomChoice(int count) {
+    private RandomChoice(int all, int count) {
         this.count = count;
+        this.chosen = new BitSet(all);
     }
 
     /// Chooses `wanted` of the indexes from 0 to `all` − 1, or all of them if more are wanted.
-    static RandomChoice of(int all, long wanted) {
-        var choice = new RandomChoice((int) Math.min(all, wanted));
+    static RandomChoice of(Call call, int all, long wanted) {
+        call.memory().reserveHeap(all / Byte.SIZE);
+        var choice = new RandomChoice(all, (int) Math.min(all, wanted));
         var random = ThreadLocalRandom.current();
         for (int i = all - choice.count; i < all; i++) {
             int place = random.nextInt(i + 1);

@@ -232,11 +232,11 @@ public final class SetCommands implements Family {
         call.expect((long) STEPS_TO_POP * wanted);
         if (wanted < set.count()) {
             try (var chosen = call.setBuilder().begin()) {
-                choose(set, wanted, chosen);
+                choose(call, set, wanted, chosen);
                 reply(call, wanted, chosen::elements);
                 var journalled = new JournalledElements(call, JournalKeywords.SREM, key, wanted, 1);
                 for (var each = chosen.elements(); each.next(); ) {
-                    journalled.next().bulk(each.name());
+                    journalled.next(each.name()).bulk(each.name());
                 }
                 for (var each = chosen.elements(); each.next(); ) {
                     set.remove(each.name());
@@ -253,14 +253,14 @@ public final class SetCommands implements Family {
 
     /// Copies `wanted` random members, which must be fewer than the set has. All of them are chosen before the first is
     /// removed, because the reply may still be refused.
-    private static void choose(Sets set, int wanted, SetBuilder chosen) {
+    private static void choose(Call call, Sets set, int wanted, SetBuilder chosen) {
         if (wanted <= set.count() / 2) {
             while (chosen.count() < wanted) {
                 chosen.add(set.random());
             }
             return;
         }
-        var choice = RandomChoice.of(set.count(), wanted);
+        var choice = RandomChoice.of(call, set.count(), wanted);
         var all = set.elements();
         for (int i = 0; all.next(); i++) {
             if (choice.has(i)) {
@@ -330,7 +330,7 @@ public final class SetCommands implements Family {
             }
             return;
         }
-        var chosen = RandomChoice.of(set.count(), count);
+        var chosen = RandomChoice.of(call, set.count(), count);
         call.reply().array(chosen.count());
         var all = set.elements();
         for (int i = 0; all.next(); i++) {

@@ -332,7 +332,7 @@ public final class SortCommands implements Family {
         call.record().bulk(target);
         var journalled = new JournalledElements(call, JournalKeywords.RPUSH, target, values.count(), 1);
         for (int i = 0; i < values.count(); i++) {
-            journalled.next().bulk(values.element(i));
+            journalled.next(values.element(i)).bulk(values.element(i));
         }
     }
 }

@@ -221,7 +221,7 @@ public final class SortedSetPopCommands implements Family {
 
     private static void choose(Call call, SortedSets set, long count, boolean withScores) {
         call.expect(Math.min(count, set.count()));
-        var choice = RandomChoice.of(set.count(), count);
+        var choice = RandomChoice.of(call, set.count(), count);
         Score.begin(call, choice.count(), withScores);
         if (choice.count() > set.count() / FEW_OF) {
             set.walk(0, false);

@@ -414,7 +414,7 @@ public final class Access {
         }
     }
 
-    /// Like [#copying(long)], for a new string of this length.
+    /// Like [#copying(long)], for a new string or tree of this size.
     void filling(long bytes) {
         listener.copying(bytes);
     }

@@ -209,18 +209,14 @@ public final class Keys {
         if (source == 0) {
             return false;
         }
-        int kind = KeyRecord.kind(source);
-        int length = KeyRecord.valueLength(source);
-        long copy = cache.allocate(length);
-        Memory.copy(KeyRecord.valueAddress(source), copy, length);
-        ExternalValues.copy(cache, Encoding.of(kind), copy);
+        assert toDatabase != access.database() || !from.sameAs(to) : "a key is copied to itself";
+        access.copying(source);
         long expiresAt = KeyRecord.expiresAt(source);
         int here = access.database();
         access.choose(toDatabase);
-        put(to, kind, copy, length, expiresAt);
+        put(to, KeyRecord.kind(source), KeyRecord.valueAddress(source), KeyRecord.valueLength(source), expiresAt);
         access.changed(to, Event.COPY_TO);
         access.choose(here);
-        cache.free(copy, length);
         return true;
     }
 
@@ -257,8 +253,7 @@ public final class Keys {
         return true;
     }
 
-    /// Copies a value's bytes to a key, replacing any value there. The key takes ownership of all memory that these
-    /// bytes point to.
+    /// Copies a value's bytes, and all memory that they point to, to a key. Replaces any value there.
     private void put(Slice key, int kind, long value, int length, long expiresAt) {
         long replaced = access.claim(key);
         if (replaced != 0) {
@@ -268,6 +263,7 @@ public final class Keys {
         table.find(key);
         long target = table.create(key, kind, length, expiresAt);
         Memory.copy(value, KeyRecord.valueAddress(target), length);
+        ExternalValues.copy(cache, Encoding.of(kind), KeyRecord.valueAddress(target));
         table.expectFields(target);
     }
 

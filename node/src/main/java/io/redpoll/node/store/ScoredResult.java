@@ -68,6 +68,7 @@ public final class ScoredResult implements AutoCloseable {
 
     /// Sorts the members; no more can be added afterwards.
     public void sort() {
+        access.filling(SORTED_BYTES_PER_MEMBER * count());
         members.plant();
         begun = false;
     }

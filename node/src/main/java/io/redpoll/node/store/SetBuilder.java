@@ -10,12 +10,16 @@ import io.redpoll.proto.bytes.Slice;
 public final class SetBuilder implements AutoCloseable {
     private static final int TABLE = Encoding.kind(Type.SET, Encoding.TABLE);
 
+    /// A larger result is not packed, because no memory is reserved for a second copy.
+    private static final int COPIED_BYTES_MAX = 1 << 20;
+
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
     private final MemberTable members;
     private final ElementIterator elements = new ElementIterator();
     private long home;
+    private long nameBytes;
 
     SetBuilder(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
         this.access = access;
@@ -25,6 +29,7 @@ public final class SetBuilder implements AutoCloseable {
     }
 
     public SetBuilder begin() {
+        nameBytes = 0;
         home = cache.allocate(MemberTable.HOME_BYTES);
         members.create(home);
         return this;
@@ -36,6 +41,7 @@ public final class SetBuilder implements AutoCloseable {
             return false;
         }
         access.building(name.length());
+        nameBytes += name.length();
         members.add(name, 0, 0);
         return true;
     }
@@ -88,7 +94,7 @@ public final class SetBuilder implements AutoCloseable {
     /// Stores a large set as it is, and a small one member by member, so that it can be packed.
     private void store(Slice key) {
         var set = access.sets();
-        if (set.isLarge(members.count())) {
+        if (set.isLarge(members.count()) || nameBytes > COPIED_BYTES_MAX) {
             table.find(key);
             table.create(key, TABLE, MemberTable.HOME_BYTES, Strings.NO_EXPIRY);
             Memory.copy(home, KeyRecord.valueAddress(table.find(key)), MemberTable.HOME_BYTES);
