@@ -44,8 +44,6 @@ public final class SortCommands implements Family {
 
     /// The arguments of a call.
     private static final class SortOptions {
-        final SortPattern.Names names = new SortPattern.Names();
-
         @Nullable
         SortPattern by;
 
@@ -170,13 +168,13 @@ public final class SortCommands implements Family {
             } else if (mayStore && options.is("STORE") && options.has(1)) {
                 wanted.storeAt = options.value();
             } else if (options.is("BY") && options.has(1)) {
-                wanted.by = new SortPattern(options.value(), wanted.names);
+                wanted.by = new SortPattern(options.value());
                 requireSameSlot(call, wanted.by, "BY");
                 if (wanted.by.hasStar()) {
                     requireRightToReadAll(call, "BY");
                 }
             } else if (options.is("GET") && options.has(1)) {
-                var get = new SortPattern(options.value(), wanted.names);
+                var get = new SortPattern(options.value());
                 requireSameSlot(call, get, "GET");
                 requireRightToReadAll(call, "GET");
                 wanted.gets.add(get);
@@ -255,7 +253,7 @@ public final class SortCommands implements Family {
             return; // sorted by the elements themselves
         }
         for (int i = 0; i < rows.count(); i++) {
-            var text = by == null ? rows.element(i) : by.valueFor(call, rows.element(i));
+            var text = by == null ? rows.element(i) : by.valueFor(call, rows, i);
             if (alpha) {
                 rows.text(i, text);
             } else {
@@ -283,7 +281,7 @@ public final class SortCommands implements Family {
                 to.accept(rows.element(index));
             }
             for (var get : wanted.gets) {
-                to.accept(get.valueFor(call, rows.element(index)));
+                to.accept(get.valueFor(call, rows, index));
             }
         }
     }

@@ -3,9 +3,7 @@ package io.redpoll.node.family;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// A pattern of SORT's BY and GET. It is a key name, or `key->field` for a hash field. The element replaces the first
@@ -15,21 +13,19 @@ final class SortPattern {
     private final int slot;
     private final int star;
     private final int arrow;
-    private final Names names;
+    private final Slice name = new Slice();
+    private final Slice field = new Slice();
 
-    /// The buffer for the key names that patterns expand to. All patterns of a call share it.
-    static final class Names {
-        private final NativeBytes key = new NativeBytes();
-        private final NativeBytes field = new NativeBytes();
-    }
-
-    SortPattern(Slice text, Names names) {
-        this.names = names;
+    /// @param text an argument of the call
+    SortPattern(Slice text) {
         pattern = text.toBytes();
         slot = text.slot();
         int found = indexOf((byte) '*', 0);
         star = found;
         arrow = found < 0 ? -1 : arrowFrom(found + 1);
+        if (arrow >= 0) {
+            field.point(text.address() + arrow + 2, text.length() - arrow - 2);
+        }
     }
 
     private int indexOf(byte wanted, int from) {
@@ -66,7 +62,8 @@ final class SortPattern {
     /// The value that the pattern finds for an element; null if there is no such key or field, or if it has another
     /// type. Valid until the next call, or until another key is read.
     @Nullable
-    Slice valueFor(Call call, Slice element) {
+    Slice valueFor(Call call, SortRows rows, int index) {
+        var element = rows.element(index);
         if (pattern.length == 1 && pattern[0] == '#') {
             return element;
         }
@@ -78,13 +75,11 @@ final class SortPattern {
         if (length > Slice.VALUE_BYTES_MAX) {
             return null; // no key is that long
         }
-        var name = names.key.room((int) length);
+        name.point(rows.scratch(length), (int) length);
         Memory.copy(pattern, 0, name.address(), star);
         Memory.copy(element.address(), name.address() + star, element.length());
         Memory.copy(pattern, star + 1, name.address() + star + element.length(), end - star - 1);
-        return arrow < 0
-                ? string(call, name)
-                : field(call, name, names.field.of(Arrays.copyOfRange(pattern, arrow + 2, pattern.length)));
+        return arrow < 0 ? string(call, name) : field(call, name, field);
     }
 
     private static @Nullable Slice string(Call call, Slice key) {

@@ -38,6 +38,8 @@ final class SortRows implements AutoCloseable {
     private int chunkBytes = CHUNK_BYTES_MIN;
     private long free;
     private long freeBytes;
+    private long scratch;
+    private long scratchBytes;
 
     /// @param byText whether elements are sorted by a text instead of a score
     /// @param room called with the total size in bytes before a large allocation; throws an exception to refuse it
@@ -55,6 +57,15 @@ final class SortRows implements AutoCloseable {
     Slice element(int index) {
         long row = row(index);
         return view.point(Memory.getLong(row + ELEMENT), Memory.getInt(row + ELEMENT_LENGTH));
+    }
+
+    /// The address of temporary memory, valid until the next call.
+    long scratch(long bytes) {
+        if (bytes > scratchBytes) {
+            scratchBytes = Math.max(bytes, 2 * scratchBytes);
+            scratch = allocate(scratchBytes);
+        }
+        return scratch;
     }
 
     private long row(int index) {
