@@ -53,6 +53,7 @@ final class StreamCommandWriter {
         text.bulk("MAXDELETEDID");
         text.bulk(stream.deleted().toString());
         for (int i = 0; i < stream.groups(); i++) {
+            between.run();
             group(key, stream.group(i), text, between);
         }
         var producers = stream.producers();
@@ -70,8 +71,8 @@ final class StreamCommandWriter {
         text.bulk("IDMP-MAXSIZE");
         text.bulk(producers.idsMax());
         for (int i = 0; i < producers.count(); i++) {
-            between.run();
             producers.forEach(i, (producer, id, entry) -> {
+                between.run();
                 text.array(5);
                 text.bulk("XIDMPRECORD");
                 text.bulk(key);
@@ -104,6 +105,7 @@ final class StreamCommandWriter {
         text.bulk("ENTRIESREAD");
         text.bulk(group.read());
         for (int i = 0; i < group.consumers(); i++) {
+            between.run();
             var consumer = group.consumer(i);
             text.array(5);
             text.bulk(XGROUP);

@@ -29,12 +29,22 @@ final class StreamDelivery {
 
     private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
+    /// The limit for one command, even without a ceiling, so that its record fits into a buffer.
+    private static final long BYTES_MAX = 1L << 30;
+
+    /// To read from a stream may create the consumer and four records, and the journal holds their text twice.
+    private static final int COPIES_OF_NAMES = 9;
+
     private final Call call;
     private final Streams stream;
     private final Slice key;
     private final StreamGroup group;
     private final Slice name;
     private final long nowMs;
+
+    /// The memory for copies of what the command has journalled for other streams.
+    private final long earlierBytes;
+
     private @Nullable StreamConsumer consumer;
     private boolean isNew;
 
@@ -45,6 +55,7 @@ final class StreamDelivery {
         this.group = group;
         this.name = name;
         this.nowMs = stream.nowMs();
+        this.earlierBytes = 2L * call.record().size();
     }
 
     /// Checks that there is memory for the consumer's name if the consumer does not exist yet. Call it before the
@@ -60,7 +71,22 @@ final class StreamDelivery {
 
     /// Reserves the memory to claim this many entries. Call it before the command changes anything.
     void reserve(long entries) {
-        call.memory().reserve(entries * bytesPerClaim());
+        reserve(call, entries * bytesPerClaim());
+    }
+
+    private static void reserve(Call call, long bytes) {
+        if (bytes > BYTES_MAX && !call.isFromServer()) {
+            throw CommandException.NEEDS_TOO_MUCH;
+        }
+        call.memory().reserve(bytes);
+    }
+
+    /// Reserves the memory to read the first entry of each stream. Call it before the command changes anything.
+    ///
+    /// @param nameBytes the length of key, group and consumer, added up over all streams
+    static void reserveReads(Call call, long nameBytes) {
+        call.memory().require(0);
+        reserve(call, COPIES_OF_NAMES * nameBytes);
     }
 
     /// The journal repeats all names for each claimed entry, and holds that text twice.
@@ -70,8 +96,11 @@ final class StreamDelivery {
 
     /// Whether a read must end early, because the process has no room for the records of more entries.
     private boolean lacksRoom(int entries) {
-        long bytes = entries * bytesPerClaim();
-        return bytes > UNCHECKED_BYTES_MAX && bytes > MemoryCeiling.PROCESS.unreservedBytes() && !call.isFromServer();
+        long bytes = earlierBytes + entries * bytesPerClaim();
+        return entries > 0
+                && bytes > UNCHECKED_BYTES_MAX
+                && bytes > Math.min(BYTES_MAX, MemoryCeiling.PROCESS.unreservedBytes())
+                && !call.isFromServer();
     }
 
     /// The consumer, created if necessary.

@@ -89,6 +89,7 @@ public final class StreamReadCommands implements Family {
     private static void readOrWait(Call call, Reading reading) {
         if (reading.isGroup) {
             reading.expect(call);
+            reading.reserve(call);
         }
         var reply = call.reply();
         int mark = reply.size();
@@ -161,6 +162,15 @@ public final class StreamReadCommands implements Family {
             for (int i = 0; i < streams; i++) {
                 after[i] = after(call, i);
             }
+        }
+
+        void reserve(Call call) {
+            long bytes = (long) streams * call.at(groupAt).length();
+            bytes += (long) streams * call.at(groupAt + 1).length();
+            for (int i = 0; i < streams; i++) {
+                bytes += call.at(firstKey + i).length();
+            }
+            StreamDelivery.reserveReads(call, bytes);
         }
 
         private void readOptions(Call call) {
@@ -297,6 +307,9 @@ public final class StreamReadCommands implements Family {
 
         /// Tries again after a key was changed. The call may name that key several times, with different ids.
         boolean retry(Call call, Slice key) {
+            if (isGroup) {
+                reserve(call);
+            }
             int mark = call.reply().size();
             int found = 0;
             for (int i = 0; i < streams; i++) {
