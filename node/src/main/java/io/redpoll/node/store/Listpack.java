@@ -3,6 +3,7 @@ package io.redpoll.node.store;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Numbers;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 
 /// A packed block: consecutive strings and whole numbers, which can be read in both directions.
 ///
@@ -27,7 +28,9 @@ final class Listpack {
     static final int EMPTY_BYTES = 7;
 
     /// The largest block, whatever the configured limits of encodings are.
-    static final int BYTES_MAX = Slice.VALUE_BYTES_MAX;
+    ///
+    /// Under a memory limit it is small, because any write may copy or unpack a block without reserving memory.
+    static final int BYTES_MAX = MemoryCeiling.LIMIT_BYTES > 0 ? 512 << 10 : Slice.VALUE_BYTES_MAX;
 
     private static final int HEADER_BYTES = 6;
     private static final int COUNT = 4;

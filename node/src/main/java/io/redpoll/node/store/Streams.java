@@ -20,6 +20,9 @@ public final class Streams {
     /// and for counters that grow.
     private static final long CHUNK_BYTES_MAX = Listpack.BYTES_MAX - 1024;
 
+    /// An entry that is too large for a chunk gets one of its own, which is never copied.
+    private static final long ENTRY_BYTES_MAX = Slice.VALUE_BYTES_MAX - 1024;
+
     /// The maximum count of numbers that are stored for an entry besides its names and values: its flags and counters,
     /// plus the chunk's if it is the first entry.
     private static final int ENTRY_NUMBERS = 12;
@@ -157,7 +160,7 @@ public final class Streams {
     ///
     /// @param words as for [#append]
     public static boolean isStorable(IntFunction<Slice> words, int from, int pairs) {
-        return entryBytes(textBytes(words, from, pairs), pairs) <= CHUNK_BYTES_MAX;
+        return entryBytes(textBytes(words, from, pairs), pairs) <= ENTRY_BYTES_MAX;
     }
 
     private static long textBytes(IntFunction<Slice> words, int from, int pairs) {
@@ -209,14 +212,14 @@ public final class Streams {
 
     private void addChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
         long bytes = StreamChunk.bytes(words, from, pairs);
-        if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK) {
+        if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK && bytes <= CHUNK_BYTES_MAX) {
             resizeRecord(bytes);
             StreamRoot.setChunkId(root(), id.ms(), id.seq());
             StreamRoot.setChunks(root(), StreamRoot.CHUNK_BEHIND);
             StreamChunk.create(StreamRoot.chunkBehind(root()), words, from, pairs);
             return;
         }
-        if (!StreamRoot.hasTree(root())) {
+        if (StreamRoot.chunks(root()) == StreamRoot.CHUNK_BEHIND) {
             moveChunkOut();
         }
         long added = cache.allocate(bytes);
