@@ -22,6 +22,10 @@ public final class CommandMemory {
     /// A write's arguments are copied to the value, to its record, and to the journal.
     private static final int COPIES_OF_A_WRITE = 3;
 
+    /// A key is copied without a reservation when it expires, is evicted or loses an element.
+    private static final long KEY_BYTES_MAX =
+            MemoryCeiling.LIMIT_BYTES > 0 ? MemoryCeiling.LIMIT_BYTES / 256 : Long.MAX_VALUE;
+
     private static final int RETRIES = 200;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -46,7 +50,20 @@ public final class CommandMemory {
         reserveHeap(overhead);
         if (call.command().isWrite) {
             long bytes = requestBytes > 0 ? requestBytes : call.bytesFrom(0);
+            if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.isFromServer()) {
+                requireShortKeys();
+            }
             reserve(call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : bytes);
+        }
+    }
+
+    private void requireShortKeys() {
+        var positions = call.positions();
+        call.command().findKeys(call, positions);
+        for (int i = 0; i < positions.count(); i++) {
+            if (positions.access(i).addsData() && call.at(positions.at(i)).length() > KEY_BYTES_MAX) {
+                throw CommandException.NEEDS_TOO_MUCH;
+            }
         }
     }
 

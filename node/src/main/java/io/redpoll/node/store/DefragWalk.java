@@ -16,6 +16,9 @@ import java.util.function.BooleanSupplier;
 ///
 /// Takes the slot locks itself, and releases a lock after a few hundred blocks.
 final class DefragWalk {
+    /// The value of a longer key moves in one step, because the copies of such keys could fill the process.
+    private static final int COPIED_KEY_BYTES_MAX = 4096;
+
     private final Keyspace keyspace;
     private final KeyTable table;
     private final SlabCache cache;
@@ -119,7 +122,7 @@ final class DefragWalk {
             return;
         }
         long value = KeyRecord.valueAddress(moved);
-        if (ExternalValues.isLarge(encoding, value)) {
+        if (ExternalValues.isLarge(encoding, value) && KeyRecord.keyLength(moved) <= COPIED_KEY_BYTES_MAX) {
             large.add(copyOfKey(moved));
             return;
         }

@@ -4,6 +4,7 @@ import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.SplittableRandom;
 
 /// Evicts keys when memory is short. It samples a few adjacent keys of a table, and evicts the best candidate according
@@ -18,11 +19,15 @@ final class Eviction {
     private static final long STEP_NS = 50_000;
     private static final long FOREVER_NS = Long.MAX_VALUE / 2;
 
+    /// Near the ceiling, a run ends after this many bytes of keys, so that the journal can apply back-pressure.
+    private static final int KEY_BYTES_MAX = 1 << 20;
+
     private final Keyspace keyspace;
     private final KeyspaceConfig config;
     private final Access access;
     private final KeyTable table;
     private final SplittableRandom random = new SplittableRandom();
+    private long keyBytes;
 
     /// About the number of keys in the largest slot.
     private int largest;
@@ -67,6 +72,7 @@ final class Eviction {
         int before = access.database();
         int vain = policy == EvictionPolicy.NOEVICTION ? VAIN_MAX : 0;
         int evicted = 0;
+        keyBytes = 0;
         wasLockedBriefly = false;
         access.begin(chooseDatabase(policy), access.nowMs());
         while (vain < VAIN_MAX && keyspace.isOverLimitExactly()) {
@@ -74,6 +80,9 @@ final class Eviction {
                 vain = 0;
                 wasLockedBriefly = false;
                 evicted++;
+                if (keyBytes > KEY_BYTES_MAX && MemoryCeiling.PROCESS.isNear()) {
+                    break;
+                }
                 if (evicted % EVICTED_AT_ONCE == 0 && System.nanoTime() - deadlineNs > 0) {
                     break;
                 }
@@ -185,6 +194,7 @@ final class Eviction {
             return false;
         }
         table.locate(slot, word, worst);
+        keyBytes += KeyRecord.keyLength(Segment.record(worst));
         access.remove(Segment.record(worst), Removal.EVICTED);
         return true;
     }

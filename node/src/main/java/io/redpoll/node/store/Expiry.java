@@ -27,6 +27,9 @@ final class Expiry {
     /// The most fields that one call removes from a slot.
     private static final int FIELDS_MAX = 1000;
 
+    /// About the most bytes of keys that one call removes from a slot, so that the journal can apply back-pressure.
+    private static final int KEY_BYTES_MAX = 4 << 20;
+
     private final Keyspace keyspace;
     private final Access access;
     private final KeyTable table;
@@ -36,7 +39,8 @@ final class Expiry {
     private final Slice key = new Slice();
     private long nowMs;
     private long removed;
-    private int fieldsLeft;
+    private long fieldsLeft;
+    private long keyBytesLeft;
     private boolean behind;
 
     Expiry(Keyspace keyspace, Access access, KeyTable table) {
@@ -85,6 +89,7 @@ final class Expiry {
 
     private void sweepLocked(Database database, int slot) {
         fieldsLeft = FIELDS_MAX;
+        keyBytesLeft = KEY_BYTES_MAX;
         long earliest = Database.NEVER;
         long position = 0;
         do {
@@ -93,7 +98,7 @@ final class Expiry {
                 break;
             }
             long end = Segment.end(word);
-            if (Segment.earliest(word) <= nowMs) {
+            if (keyBytesLeft > 0 && Segment.earliest(word) <= nowMs) {
                 removeDue(slot, word, position);
                 word = table.segmentAt(slot, position);
             }
@@ -118,7 +123,8 @@ final class Expiry {
             if (record == 0) {
                 continue;
             }
-            if (KeyRecord.isExpired(record, nowMs)) {
+            if (keyBytesLeft > 0 && KeyRecord.isExpired(record, nowMs)) {
+                keyBytesLeft -= KeyRecord.keyLength(record);
                 due[count++] = entry;
                 continue;
             }
@@ -147,7 +153,7 @@ final class Expiry {
         long left = record;
         if (fieldsLeft > 0 && FieldTimes.earliest(KeyRecord.valueAddress(record)) <= nowMs) {
             left = fields.remove(KeyRecord.key(record, key), record, fieldsLeft);
-            fieldsLeft -= fields.removed();
+            fieldsLeft -= fields.work();
         }
         if (left != 0) {
             table.expectFields(left);

@@ -3,12 +3,20 @@ package io.redpoll.node.store;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 
 /// Removes the expired fields of a hash, and the hash itself if no field is left. One object for each [Access]; the
 /// slot is locked.
 final class FieldExpiry implements FieldNames {
+    static final long ALL = Long.MAX_VALUE;
+
     /// Names are reported in groups of at most this size, unless a single name is longer.
     private static final long NAMES_BYTES_MAX = 64 * 1024;
+
+    /// Each group is journalled with the key. This many bytes of that text count as much work as one field.
+    private static final int BYTES_PER_FIELD = 1024;
+
+    private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
     private final Access access;
     private final KeyTable table;
@@ -16,7 +24,8 @@ final class FieldExpiry implements FieldNames {
     private final long[] due = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
     private final Slice name = new Slice();
     private int count;
-    private int removed;
+    private long nameBytes;
+    private long work;
 
     FieldExpiry(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
         this.access = access;
@@ -24,26 +33,38 @@ final class FieldExpiry implements FieldNames {
         this.members = new MemberTable(cache, segments);
     }
 
-    /// How many fields the last call removed.
-    int removed() {
-        return removed;
+    /// How many fields the last call removed. Long names count as several fields.
+    long work() {
+        return work;
     }
 
     /// Removes expired fields from the hash that was just found, which must have fields with an expiry time.
     ///
-    /// @param max about how many fields to remove; the limit may be exceeded by the fields of one segment
+    /// @param max about how many fields to remove, or [#ALL]; the limit may be exceeded by the fields of one segment
     /// @return the hash's record; 0 if the hash was removed
-    long remove(Slice key, long record, int max) {
+    long remove(Slice key, long record, long max) {
         table.prepare();
         long home = KeyRecord.valueAddress(record);
         members.open(home);
-        removed = 0;
+        work = 0;
+        long reportedBytes = 0;
         long earliest = Database.NEVER;
         long position = 0;
         do {
-            while (removed < max && Segment.earliest(segmentAt(home, position)) <= access.nowMs()) {
-                collect(segmentAt(home, position));
-                if (count > 0 && removeCollected(key)) {
+            while (work < max && Segment.earliest(segmentAt(home, position)) <= access.nowMs()) {
+                long othersMs = collect(segmentAt(home, position));
+                if (count > 0) {
+                    long bytes = key.length() + nameBytes;
+                    access.building(reportedBytes + 2 * bytes);
+                    if (max != ALL && bytes > UNCHECKED_BYTES_MAX && !MemoryCeiling.PROCESS.hasRoom(2 * bytes)) {
+                        break;
+                    }
+                    access.removing(key, this, count == members.count());
+                    reportedBytes += bytes;
+                    work += count + bytes / BYTES_PER_FIELD;
+                }
+                Segment.setEarliest(segmentAt(home, position), othersMs); // only now: the listener may throw
+                if (removeCollected()) {
                     table.remove();
                     return 0;
                 }
@@ -60,10 +81,10 @@ final class FieldExpiry implements FieldNames {
         return SegmentedHashTable.at(MemberTable.root(home), position);
     }
 
-    /// Collects the expired fields of a segment, and recomputes the segment's lower bound from the remaining fields.
-    private void collect(long segment) {
+    /// Collects the expired fields of a segment, and returns the earliest expiry time of the remaining fields.
+    private long collect(long segment) {
         count = 0;
-        long bytes = 0;
+        nameBytes = 0;
         long earliest = Database.NEVER;
         long cell = Segment.bucketAddress(segment, 0);
         long end = cell + Segment.bucketBytes(Segment.buckets(segment));
@@ -71,25 +92,23 @@ final class FieldExpiry implements FieldNames {
             long record = Segment.record(Memory.getLong(cell));
             if (record != 0 && MemberRecord.hasWord(record)) {
                 long at = MemberRecord.word(record);
-                if (at <= access.nowMs() && (count == 0 || bytes < NAMES_BYTES_MAX)) {
+                if (at <= access.nowMs() && (count == 0 || nameBytes < NAMES_BYTES_MAX)) {
                     due[count++] = record;
-                    bytes += MemberRecord.nameLength(record);
+                    nameBytes += MemberRecord.nameLength(record);
                 } else {
                     earliest = Math.min(earliest, at);
                 }
             }
         }
-        Segment.setEarliest(segment, earliest);
+        return earliest;
     }
 
     /// Removes the collected fields; returns whether no field is left.
-    private boolean removeCollected(Slice key) {
-        access.removing(key, this, count == members.count());
+    private boolean removeCollected() {
         for (int i = 0; i < count; i++) {
             members.find(name(i));
             members.removeTimed();
         }
-        removed += count;
         return members.count() == 0;
     }
 

@@ -115,7 +115,7 @@ public final class Hashes {
         if (FieldTimes.isMoreDue(home(), access.nowMs(), DUE_AT_ONCE_MAX)) {
             access.removingMany();
         }
-        long left = access.fieldExpiry().remove(key, record, Integer.MAX_VALUE);
+        long left = access.fieldExpiry().remove(key, record, FieldExpiry.ALL);
         if (left == 0) {
             table.find(key);
         }
