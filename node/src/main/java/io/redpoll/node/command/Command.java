@@ -53,6 +53,9 @@ public final class Command {
     /// which Redis allows above `maxmemory`.
     public final boolean mayAddData;
 
+    /// Whether it is a write other than the deletion of whole keys. Even a value that shrinks moves to a new block.
+    public final boolean mayAllocate;
+
     /// Whether it uses keys that are not among its arguments.
     public final boolean looksElsewhere;
 
@@ -83,6 +86,7 @@ public final class Command {
         this.isRead = declared.isRead;
         this.isWrite = declared.isWrite;
         this.mayAddData = isWrite && declared.accesses().stream().anyMatch(KeyAccess::addsData);
+        this.mayAllocate = isWrite && !layout.specs().isEmpty() && !accesses().contains(KeyAccess.REMOVES);
         this.looksElsewhere = declared.looksElsewhere;
         this.keys = new KeyFinder(layout.specs(), declared.accesses());
     }

@@ -565,7 +565,7 @@ public final class Dispatcher implements Runner {
         var command = call.command();
         var session = call.session();
         boolean isShort = isShort(session);
-        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && command.mayAddData), session);
+        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && needsMemory(command)), session);
         if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
             memory.holdBack();
         }
@@ -594,6 +594,10 @@ public final class Dispatcher implements Runner {
         }
     }
 
+    private static boolean needsMemory(Command command) {
+        return command.mayAddData || (command.mayAllocate && MemoryBackPressure.isExhausted());
+    }
+
     private boolean isShort(Session session) {
         return memory.isShort() && session.caller() == Caller.CLIENT && !state.is(ServingState.FOLLOWER);
     }
@@ -616,7 +620,7 @@ public final class Dispatcher implements Runner {
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
         // delete keys. Near the ceiling, which may pass in a moment, only commands that add data wait.
-        boolean grows = isShort(session) ? command.mayAddData : session.caller() != Caller.INTERNAL;
+        boolean grows = isShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
         makeRoom(grows || command.has(Flag.GROWS), session);
         transactions.queue(session, command, call, requests, request);
     }

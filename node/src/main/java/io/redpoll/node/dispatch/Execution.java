@@ -118,7 +118,8 @@ final class Execution implements KeyChangeListener {
         if (call.command().has(Flag.GROWS) && keyspace.exceeds(groupCeilingBytes, 0) && !call.isFromServer()) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        if (call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX) {
+        if ((call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX)
+                || (call.command().mayAllocate && MemoryBackPressure.isExhausted())) {
             call.memory().require(0);
         }
         run(call, slot, start, length, nowMs);

@@ -14,6 +14,9 @@ final class MemoryBackPressure {
     /// After this time without a command, an earlier shortage says nothing about the present one.
     private static final long GAP_MS_MAX = 1_000;
 
+    /// How far above the ceiling the writes may go that usually free memory, or are part of a small transaction.
+    private static final long EXCESS_BYTES_MAX = 8 << 20;
+
     private final EvictionLimit evictionLimit;
     private boolean isShort;
     private long shortSinceMs;
@@ -37,6 +40,11 @@ final class MemoryBackPressure {
 
     boolean isShort() {
         return isShort;
+    }
+
+    /// Whether the process is so far above its ceiling that only whole keys may be deleted.
+    static boolean isExhausted() {
+        return !MemoryCeiling.PROCESS.hasRoom(-EXCESS_BYTES_MAX);
     }
 
     /// Makes the current command start again soon, unless memory has been short for too long.

@@ -4,6 +4,7 @@ import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 
 /// A long list: a chain of [ListChunk]s, none of them empty.
 ///
@@ -331,6 +332,9 @@ final class ChunkChain {
     ///
     /// @param withPrevious whether to look at the previous neighbour instead of the next one
     void tidy(long chunk, boolean withPrevious) {
+        if (MemoryCeiling.PROCESS.isNear()) {
+            return; // a new block needs memory at once, while the old one may only leave a gap
+        }
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
         if (other == 0 || !isLittle(chunk, other)) {
             fit(chunk);
