@@ -103,6 +103,11 @@ final class AddressSpace {
         return region;
     }
 
+    /// Sets whether the first access to a region may make all of it resident.
+    void allowHugePage(long region, boolean isAllowed) {
+        advise(region, REGION_BYTES, isAllowed ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
+    }
+
     /// Allocates a zeroed piece of whole pages.
     synchronized long piece(long bytes) {
         long address = (top - bytes) & -PAGE_BYTES;

@@ -1,5 +1,6 @@
 package io.redpoll.node.memory;
 
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 
@@ -21,6 +22,9 @@ final class Spans {
 
     private static final int ALL_FREE = -1;
     private static final int WARM_REGIONS_MAX = 8;
+
+    /// With less room, a large span gets small pages. Otherwise one block of each size would make 80 MB resident.
+    private static final long HUGE_PAGE_ROOM_BYTES_MIN = 96 << 20;
 
     private final AddressSpace space;
     private long reservedBytes;
@@ -54,7 +58,16 @@ final class Spans {
     }
 
     /// @param sizeClass the size class of the blocks in the span
-    synchronized long take(long bytes, int sizeClass) {
+    long take(long bytes, int sizeClass) {
+        var ceiling = MemoryCeiling.PROCESS;
+        long span = takeAddress(bytes, sizeClass);
+        if (ceiling.bytes() > 0 && span % LARGE_BYTES == 0) {
+            space.allowHugePage(span, bytes == SMALL_BYTES || ceiling.hasRoom(HUGE_PAGE_ROOM_BYTES_MIN));
+        }
+        return span;
+    }
+
+    private synchronized long takeAddress(long bytes, int sizeClass) {
         if (bytes == LARGE_BYTES) {
             int region = region();
             owners[region * OF_REGION] = (byte) (sizeClass + 1);
