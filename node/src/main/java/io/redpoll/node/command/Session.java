@@ -102,7 +102,7 @@ public final class Session {
         this.reply = reply;
         this.createdNs = nowNs;
         this.lastActiveNs = nowNs;
-        reply.checkGrowth(this::checkReply);
+        reply.checkGrowth(new ReplyCheck());
     }
 
     /// Called before a command runs.
@@ -153,6 +153,25 @@ public final class Session {
         if (isReplyRefused) { // the command continues, and what it replies is dropped
             reply.truncate(Math.min(reply.size(), replyStart));
         }
+    }
+
+    private final class ReplyCheck implements RespWriter.GrowthCheck {
+        @Override
+        public void grows(long bytes) {
+            checkReply(bytes);
+        }
+
+        @Override
+        public boolean discards(long bytes) {
+            checkReply(bytes);
+            return isReplyRefused;
+        }
+    }
+
+    /// Drops large replies from now on, for a session whose replies nobody reads.
+    public void discardReplies() {
+        isReplyRefused = true;
+        replyStart = 0;
     }
 
     private boolean takesReply(long bytes) {

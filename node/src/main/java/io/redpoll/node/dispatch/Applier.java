@@ -94,6 +94,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         this.session = Session.within(
                 Caller.REPLAY, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
         this.call = new Call(this, access, session, Command.UNKNOWN);
+        session.discardReplies();
         access.listen(this);
         for (int i = 0; i < TOUCHED; i++) {
             touched[i] = new Slice();

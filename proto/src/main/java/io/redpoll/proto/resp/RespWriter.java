@@ -43,6 +43,11 @@ public final class RespWriter {
         ///
         /// @param bytes the minimum size that the buffer will have
         void grows(long bytes);
+
+        /// Like [#grows(long)], before a long string. If this returns true, the string is not written at all.
+        default boolean discards(long bytes) {
+            return false;
+        }
     }
 
     private final ByteBufAllocator allocator;
@@ -189,7 +194,13 @@ public final class RespWriter {
     }
 
     public void bulk(long address, int length) {
-        ensure(HEADER_MAX + length + 2);
+        long bytes = HEADER_MAX + length + 2;
+        if (limit - at < bytes) {
+            if (length > UNCHECKED_BYTES_MAX && growthCheck != null && growthCheck.discards(size() + bytes)) {
+                return;
+            }
+            grow(bytes);
+        }
         unsafeHeader('$', length);
         Memory.copy(address, at, length);
         at += length;
