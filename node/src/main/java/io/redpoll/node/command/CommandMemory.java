@@ -71,7 +71,9 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if the process has no room
     public void reserve(long bytes) {
-        if (bytes > UNRESERVED_BYTES_MAX && !call.isFromServer()) {
+        if (bytes > UNRESERVED_BYTES_MAX && call.isFromServer()) {
+            call.data().awaitRoom(bytes);
+        } else if (bytes > UNRESERVED_BYTES_MAX) {
             var ceiling = MemoryCeiling.PROCESS;
             acquire(() -> ceiling.tryReserve(bytes), bytes < ceiling.bytes() / 4);
             reservedBytes += bytes;

@@ -344,6 +344,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private void runHeld(Command command) {
+        access.awaitRoom(0);
         access.begin(session.db(), Access.BEFORE_ALL);
         access.watching(isServed && (notifier.isNeeded() || waits.any()));
         try {
@@ -375,6 +376,16 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         if (waits.any()) {
             waits.retry(database, key);
         }
+    }
+
+    @Override
+    public void copying(long bytes) {
+        access.awaitRoom(bytes);
+    }
+
+    @Override
+    public void building(long bytes) {
+        access.awaitRoom(bytes);
     }
 
     @Override

@@ -422,9 +422,9 @@ public final class StringCommands implements Family {
         if (!call.data().isWithinLimit(length) && !call.isFromServer()) {
             throw STRING_TOO_LONG;
         }
-        if (length > GAP_CHECKED_BYTES && !call.isFromServer()) {
+        if (length > GAP_CHECKED_BYTES) {
             long added = length - call.strings().length(call.at(1));
-            if (added > 0 && !call.control().isBelowCeiling(added)) {
+            if (added > 0 && !call.isFromServer() && !call.control().isBelowCeiling(added)) {
                 throw CommandException.OUT_OF_MEMORY;
             }
             call.memory().reserve(added);

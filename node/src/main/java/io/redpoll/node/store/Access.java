@@ -240,6 +240,12 @@ public final class Access {
         table.expect(Math.clamp(keys, 1, Integer.MAX_VALUE));
     }
 
+    /// Waits while the process lacks room for this many bytes and deleted values are still being freed. For writes
+    /// that cannot be refused: their master may have had more time to free those values.
+    public void awaitRoom(long bytes) {
+        keyspace.reclaimer().awaitRoom(bytes);
+    }
+
     /// Frees the memory blocks that the thread has cached but does not currently need.
     public void releaseCachedBlocks() {
         cache.releaseCachedBlocks();

@@ -5,11 +5,13 @@ import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 final class Reclaimer {
     /// How many elements are sampled to estimate the size of a value.
     private static final int SAMPLES = 16;
+
+    private static final long POLL_NS = 200_000;
 
     /// The approximate heap memory of a queued task.
     private static final int TASK_BYTES = 128;
@@ -58,6 +62,13 @@ final class Reclaimer {
     /// About how many bytes are still to be freed.
     long pendingBytes() {
         return pendingBytes.get();
+    }
+
+    /// Waits until the process has room for this many bytes, or until nothing is left to free.
+    void awaitRoom(long bytes) {
+        while (pending.get() > 0 && MemoryCeiling.PROCESS.spareBytes() < bytes) {
+            LockSupport.parkNanos(this, POLL_NS);
+        }
     }
 
     /// Number of values that were freed so far.
