@@ -125,6 +125,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             requests.shrink();
             notifier.invalidator().endBatch();
         }
+        keyspace.afterReplicatedWrite();
     }
 
     /// See [Access#releaseCachedBlocks()].

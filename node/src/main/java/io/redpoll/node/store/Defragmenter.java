@@ -72,6 +72,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     public void start() {
+        keyspace.onReplicatedWrite(this::compactIfFarBehind);
         thread.start();
     }
 
@@ -112,13 +113,29 @@ public final class Defragmenter implements AutoCloseable {
         if (ceiling.hasRoom(ceiling.bytes() / 4) || ceiling.hasRoom(wasteBytes())) { // the first check takes no lock
             return;
         }
-        synchronized (this) {
-            wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
-            if (wasteBytes() - wasteLeftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.used() / 32)) {
-                round();
-                wasteLeftBytes = wasteBytes();
-            }
+        compactNewWaste();
+    }
+
+    /// Like [#compactIfShortOfMemory()], for a replica. It delays replication, so the shortage must be severe.
+    private void compactIfFarBehind() {
+        var ceiling = MemoryCeiling.PROCESS;
+        if (!ceiling.hasRoom(ceiling.bytes() / 4)
+                && hasNewWaste()
+                && (ceiling.isNear() || wasteBytes() > Math.max(ceiling.roomBytes(), slab.used() / 4))) {
+            compactNewWaste();
         }
+    }
+
+    private synchronized void compactNewWaste() {
+        wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
+        if (hasNewWaste()) {
+            round();
+            wasteLeftBytes = wasteBytes();
+        }
+    }
+
+    private boolean hasNewWaste() {
+        return wasteBytes() - wasteLeftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.used() / 32);
     }
 
     private void run() {
@@ -155,7 +172,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// Empties some regions; returns whether that freed enough memory.
-    boolean round() {
+    synchronized boolean round() {
         boolean isUrgent = isUrgent();
         if (isUrgent) {
             slab.discardEmptyRegions();

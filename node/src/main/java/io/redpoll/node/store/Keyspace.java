@@ -38,6 +38,7 @@ public final class Keyspace {
     private final EvictionLimit evictionLimit;
 
     private volatile IntPredicate retained = slot -> false;
+    private volatile Runnable onReplicatedWrite = () -> {};
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
     private final AtomicReferenceArray<@Nullable Database> databases;
     private final Set<Access> accesses = ConcurrentHashMap.newKeySet();
@@ -425,6 +426,16 @@ public final class Keyspace {
     @Nullable
     Database databaseIfPresent(int number) {
         return databases.get(number);
+    }
+
+    void onReplicatedWrite(Runnable task) {
+        onReplicatedWrite = task;
+    }
+
+    /// Defragments if memory is short, because a replica that catches up writes faster than its master did. The
+    /// caller holds no slot lock.
+    public void afterReplicatedWrite() {
+        onReplicatedWrite.run();
     }
 
     Reclaimer reclaimer() {
