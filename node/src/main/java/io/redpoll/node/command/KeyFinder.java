@@ -13,9 +13,6 @@ public final class KeyFinder {
         boolean find(Arguments call, KeyPositions into);
     }
 
-    /// The highest valid count of keys: a call cannot have more arguments.
-    private static final long COUNT_MAX = 1024 * 1024;
-
     private final KeySpec[] specs;
     private final KeyAccess[] accesses;
 
@@ -51,7 +48,7 @@ public final class KeyFinder {
     private static boolean counted(Counted counted, Arguments call, KeyAccess access, KeyPositions into) {
         var number = call.at(counted.count());
         long keys = number.isLong() ? number.toLong() : -1;
-        if (keys < 0 || keys > COUNT_MAX || counted.count() + keys * counted.step() >= call.count()) {
+        if (keys < 0 || keys > call.count() || counted.count() + keys * counted.step() >= call.count()) {
             return false;
         }
         for (int i = 0; i < keys; i++) {
