@@ -135,7 +135,7 @@ final class GeoHash {
         double other = otherLatitude * RADIANS;
         double u = Trigonometry.sin((other - one) / 2);
         double a = u * u + Trigonometry.cos(one) * Trigonometry.cos(other) * v * v;
-        return 2 * EARTH_RADIUS_METERS * Trigonometry.asin(Math.sqrt(a));
+        return 2 * EARTH_RADIUS_METERS * Trigonometry.asin(Math.min(1, Math.sqrt(a))); // rounding must not yield NaN
     }
 
     static double latitudeDistance(double latitude, double otherLatitude) {
