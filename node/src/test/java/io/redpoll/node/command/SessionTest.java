@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,5 +49,15 @@ class SessionTest {
         assertTrue(session.isClosing());
         assertEquals(5, reply.size());
         reply.clear();
+    }
+
+    @Test
+    void droppedReplyTakesNoMemoryForALongString() {
+        var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+        Session.within(Caller.REPLAY, DiscardingConnection.INSTANCE, reply).discardReplies();
+
+        reply.bulk(Slice.of(new byte[2 << 20]));
+
+        assertEquals(0, reply.capacity());
     }
 }

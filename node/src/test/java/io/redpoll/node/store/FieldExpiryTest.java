@@ -530,4 +530,31 @@ class FieldExpiryTest {
         put("h", "stays", "x");
         assertEquals(1, manyTold);
     }
+
+    @Test
+    void longKeyLimitsTheGroupsOfFieldsInOneCycle() {
+        var key = "k".repeat(1 << 20);
+        for (int i = 0; i < 3; i++) {
+            var field = "f".repeat(65_535) + i;
+            put(key, field, "v");
+            expireAt(key, field, store.nowMs + 1);
+        }
+        store.access.listen(KeyChangeListener.IGNORED);
+
+        store.keyspace.expireCycle(store.access, store.nowMs + 1);
+
+        assertEquals(2, content(key).size());
+        assertTrue(store.keyspace.isBehind(store.access));
+    }
+
+    @Test
+    void longKeysOfASlotExpireInSeveralCycles() {
+        for (int i = 0; i < 6; i++) {
+            store.set("{a}" + "k".repeat(1 << 20) + i, "v", store.nowMs + 1);
+        }
+        store.access.listen(KeyChangeListener.IGNORED);
+
+        assertEquals(4, store.keyspace.expireCycle(store.access, store.nowMs + 1));
+        assertEquals(2, store.keyspace.expireCycle(store.access, store.nowMs + 1));
+    }
 }
