@@ -53,7 +53,7 @@ public final class Command {
     /// which Redis allows above `maxmemory`.
     public final boolean mayAddData;
 
-    /// Whether it is a write other than the deletion of whole keys. Even a value that shrinks moves to a new block.
+    /// Whether it is a write other than deleting whole keys. Even a value that shrinks moves to a new block.
     public final boolean mayAllocate;
 
     /// Whether it uses keys that are not among its arguments.

@@ -27,7 +27,7 @@ final class Expiry {
     /// The most fields that one call removes from a slot.
     private static final int FIELDS_MAX = 1000;
 
-    /// About the most bytes of keys that one call removes from a slot, so that the journal can apply back-pressure.
+    /// One call removes about this many bytes of keys from a slot, so that the journal can apply back-pressure.
     private static final int KEY_BYTES_MAX = 4 << 20;
 
     private final Keyspace keyspace;

@@ -40,7 +40,7 @@ final class FieldExpiry implements FieldNames {
 
     /// Removes expired fields from the hash that was just found, which must have fields with an expiry time.
     ///
-    /// @param max about how many fields to remove, or [#ALL]; the limit may be exceeded by the fields of one segment
+    /// @param max about how many fields to remove, or [#ALL]; the fields of one segment may exceed the limit
     /// @return the hash's record; 0 if the hash was removed
     long remove(Slice key, long record, long max) {
         table.prepare();

@@ -196,7 +196,7 @@ public final class Streams {
         StreamRoot.setId(root, StreamRoot.LAST, id.ms(), id.seq());
     }
 
-    /// Adds one to a counter that a client may have set to its maximum. A file with a negative one cannot be loaded.
+    /// Adds one to a counter that a client may have set to its maximum. XSETID cannot replay a negative one.
     static long incremented(long counter) {
         return counter == Long.MAX_VALUE ? counter : counter + 1;
     }

@@ -1,8 +1,12 @@
 package io.redpoll.node.family;
 
 import static io.redpoll.node.Transcript.transcript;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
 
+import io.redpoll.node.TestServers;
+import io.redpoll.testing.RespClient;
+import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class StreamGroupCommandsTest {
@@ -60,6 +64,21 @@ class StreamGroupCommandsTest {
                 > XINFO GROUPS s
                 < [[$name, $h, $consumers, :0, $pending, :0, $last-delivered-id, $1-0, $entries-read, $nil, $lag, :0]]
                 """);
+    }
+
+    @Test
+    void countersStopAtTheirMaximum() throws IOException {
+        try (var client = new RespClient(TestServers.nodePort())) {
+            client.ask("FLUSHALL");
+            client.ask("XADD s 1 a 1");
+            client.ask("XSETID s 1 ENTRIESADDED " + Long.MAX_VALUE);
+            client.ask("XGROUP CREATE s g 1 ENTRIESREAD " + Long.MAX_VALUE);
+            client.ask("XADD s 2 a 1");
+            client.ask("XREADGROUP GROUP g c STREAMS s >");
+
+            var groups = client.ask("XINFO GROUPS s");
+            assertTrue(groups.contains("entries-read, :" + Long.MAX_VALUE), groups);
+        }
     }
 
     @Test
