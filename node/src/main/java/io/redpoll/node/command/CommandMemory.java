@@ -34,6 +34,7 @@ public final class CommandMemory {
     private long reservedBytes;
     private long resultBytes;
     private boolean isInUse;
+    private boolean hasLargeResult;
 
     CommandMemory(Call call) {
         this.call = call;
@@ -72,12 +73,18 @@ public final class CommandMemory {
     /// @throws CommandException if the process has no room
     public void reserve(long bytes) {
         if (bytes > UNRESERVED_BYTES_MAX && call.isFromServer()) {
-            call.data().awaitRoom(bytes);
+            awaitRoom(bytes);
         } else if (bytes > UNRESERVED_BYTES_MAX) {
             var ceiling = MemoryCeiling.PROCESS;
             acquire(() -> ceiling.tryReserve(bytes), bytes < ceiling.bytes() / 4);
             reservedBytes += bytes;
         }
+    }
+
+    /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
+    public void awaitRoom(long bytes) {
+        LargeResults.OF_PROCESS.awaitRoom(bytes);
+        call.data().awaitRoom(bytes);
     }
 
     /// Like [#reserve(long)], in the heap.
@@ -101,7 +108,14 @@ public final class CommandMemory {
     /// Like [#require(long)], for each element of a temporary result. A small result always fits.
     public void requireForResult(long bytes) {
         resultBytes += ARGUMENT_BYTES + bytes;
-        if (resultBytes > UNRESERVED_BYTES_MAX) {
+        if (resultBytes > UNRESERVED_BYTES_MAX && !call.isFromServer()) {
+            if (!LargeResults.OF_PROCESS.mayGrow()) {
+                throw CommandException.NEEDS_TOO_MUCH;
+            }
+            if (!hasLargeResult) {
+                hasLargeResult = true;
+                LargeResults.OF_PROCESS.begin();
+            }
             require(bytes);
         }
     }
@@ -128,6 +142,10 @@ public final class CommandMemory {
             heap.release(heap.usedBytes());
             reservedBytes = 0;
             isInUse = false;
+        }
+        if (hasLargeResult) {
+            hasLargeResult = false;
+            LargeResults.OF_PROCESS.end();
         }
         resultBytes = 0;
     }

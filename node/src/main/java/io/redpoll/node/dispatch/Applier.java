@@ -345,7 +345,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private void runHeld(Command command) {
-        access.awaitRoom(0);
+        call.memory().awaitRoom(0);
         access.begin(session.db(), Access.BEFORE_ALL);
         access.watching(isServed && (notifier.isNeeded() || waits.any()));
         try {
@@ -381,12 +381,12 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     @Override
     public void copying(long bytes) {
-        access.awaitRoom(bytes);
+        call.memory().awaitRoom(bytes);
     }
 
     @Override
     public void building(long bytes) {
-        access.awaitRoom(bytes);
+        call.memory().awaitRoom(bytes);
     }
 
     @Override

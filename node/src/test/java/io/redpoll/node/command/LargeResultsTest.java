@@ -1,0 +1,46 @@
+package io.redpoll.node.command;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.time.MonotonicClock;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class LargeResultsTest {
+    private final MonotonicClock clock = new EndingClock();
+    private final LargeResults results = new LargeResults(new MemoryCeiling(256 << 20, () -> 200 << 20, clock), clock);
+    private long nowNs;
+    private int waits;
+
+    /// A result ends during each wait.
+    private final class EndingClock implements MonotonicClock {
+        @Override
+        public long nowNs() {
+            return nowNs;
+        }
+
+        @Override
+        public void parkNs(Object blocker, long ns) {
+            waits++;
+            results.end();
+        }
+    }
+
+    @Test
+    void onlyAWriteThatDoesNotFitStopsResults() {
+        results.begin();
+        results.begin();
+        results.awaitRoom(1 << 20);
+        assertTrue(results.mayGrow());
+
+        results.awaitRoom(15 << 20);
+        assertEquals(2, waits);
+        assertFalse(results.mayGrow());
+
+        nowNs += TimeUnit.SECONDS.toNanos(1);
+        assertTrue(results.mayGrow());
+    }
+}
