@@ -73,10 +73,10 @@ class LimitedDataTest {
         assertEquals(":3", eval(client, "return r('XINFO', 'STREAM', 'x')[4]"));
     }
 
-    /// The master has no limit, so it writes as fast as a replica does that catches up.
+    /// The master has more memory, so it writes as fast as a replica does that catches up.
     @Test
     void replicaDefragmentsBetweenRecords(@TempDir Path directory) throws IOException {
-        try (var master = new NodeProcess(directory);
+        try (var master = NodeProcess.limitedTo(1024, directory);
                 var writer = new RespClient(master.port)) {
             client.ask("REPLICAOF 127.0.0.1 " + master.port);
             Await.info(client, "replication", "master_link_status:up");
