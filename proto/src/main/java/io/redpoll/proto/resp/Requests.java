@@ -121,7 +121,8 @@ public final class Requests {
             if (count > 0) {
                 return 0;
             }
-            copies = Arena.ofAuto().allocate(Math.max(COPY_BYTES, bytes + 1));
+            // Doubled, because the replaced blocks may wait long for a garbage collection.
+            copies = Arena.ofAuto().allocate(Math.max(COPY_BYTES, 2 * bytes));
         }
         long room = copies.address() + copied;
         copied += bytes;
