@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// Builds the bytes of a gRPC client that misbehaves: it ignores flow control, ends no request, and accepts no reply.
+/// Builds the bytes of a gRPC client that misbehaves: it ignores flow control, and accepts no reply.
 /// The formats are those of RFC 9113 and RFC 7541.
 public final class GrpcFrames {
     private static final int DATA = 0;
@@ -13,6 +13,7 @@ public final class GrpcFrames {
     private static final int RST_STREAM = 3;
     private static final int SETTINGS = 4;
     private static final int ACK = 1;
+    private static final int END_STREAM = 1;
     private static final int END_HEADERS = 4;
     private static final int PAYLOAD_BYTES_MAX = 16 << 10;
 
@@ -63,6 +64,10 @@ public final class GrpcFrames {
             data(new byte[1]);
         }
         return this;
+    }
+
+    public void endRequest() {
+        frame(DATA, END_STREAM, new byte[0]);
     }
 
     public void cancel() {

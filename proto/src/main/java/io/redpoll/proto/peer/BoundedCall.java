@@ -1,21 +1,14 @@
 package io.redpoll.proto.peer;
 
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
-import io.grpc.Status;
 import io.redpoll.proto.process.HeapBudget;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,8 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 /// Stands between gRPC and a service, and charges the messages of one call: requests before they are parsed, and
 /// replies that the peer does not read.
 ///
-/// A request that does not fit closes the connection. The call alone cannot be closed, because another
-/// thread may be sending on it.
+/// A request that is malformed or does not fit closes the connection. The call alone cannot be closed, because
+/// another thread may be sending on it.
 final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// The size limit for requests that carry neither data nor a cluster map.
     private static final int SMALL_REQUEST_BYTES_MAX = 256 << 10;
@@ -40,6 +33,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             "redpoll.shard.SlotReceiver/DeleteCopies",
             "redpoll.shard.SlotReceiver/Receive");
 
+    /// A node keeps these requests after their calls, without a charge. So they must also be small after parsing.
+    private static final Set<String> WITH_RETAINED_REQUESTS =
+            Set.of("redpoll.shard.Replication/Stream", "redpoll.shard.Shard/Agree", "redpoll.shard.Shard/Watch");
+
     /// This much is part of the charge for the call, so that heartbeats and acknowledgements always fit.
     private static final int PREPAID_BYTES = 2 << 10;
 
@@ -53,6 +50,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     private final AtomicLong unsentBytes = new AtomicLong();
     private final MethodDescriptor<Q, R> method;
     private final ServerCall.Listener<Q> service;
+    /// The size of a single reply, which waits in buffers until the call ends; negative after that.
+    private final AtomicLong replyBytes = new AtomicLong();
+
     private long requestBytes;
     private boolean isFirst = true;
     private boolean isRefused;
@@ -74,9 +74,6 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             if (!isRefused) {
                 service.onMessage(parse(encoded));
             }
-        } catch (InvalidProtocolBufferException malformed) {
-            isRefused = true;
-            throw Status.INTERNAL.withCause(malformed).asRuntimeException(); // gRPC ends the call
         } catch (IOException refused) {
             isRefused = true;
             connection.refuse("bad request for " + method.getFullMethodName() + ": " + refused.getMessage());
@@ -92,23 +89,15 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         if (length > SMALL_REQUEST_BYTES_MAX && !WITH_LARGE_REQUESTS.contains(method.getFullMethodName())) {
             throw new IOException("it is too large");
         }
-        charge(length);
-        var bytes = new byte[length];
-        new DataInputStream(encoded).readFully(bytes);
-        encoded.close();
-        var marshaller = (PrototypeMarshaller<Q>) method.getRequestMarshaller();
-        var prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
-        charge(ParsedSize.of(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes)));
-        var in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-        in.enableAliasing(true);
-        return marshaller.getMessageClass().cast(prototype.getParserForType().parseFrom(in));
+        return MessageParser.parse(method.getRequestMarshaller(), encoded, this::charge);
     }
 
     private void charge(long bytes) throws IOException {
         if (bytes <= PREPAID_BYTES) {
             return;
         }
-        if (requestBytes + bytes > HeapBudget.PEERS.bytesMax()) {
+        boolean isRetained = WITH_RETAINED_REQUESTS.contains(method.getFullMethodName());
+        if (requestBytes + bytes > HeapBudget.PEERS.bytesMax() || (isRetained && bytes > SMALL_REQUEST_BYTES_MAX)) {
             throw new IOException("it is too large for the heap");
         }
         for (int waitedMs = 0; !usage.tryChargeMessage(bytes); waitedMs += RETRY_MS) {
@@ -146,16 +135,20 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     @Override
     public void onCancel() {
-        releaseDownTo(0);
-        releaseUnsent();
+        releaseAll();
         service.onCancel();
     }
 
     @Override
     public void onComplete() {
+        releaseAll();
+        service.onComplete();
+    }
+
+    private void releaseAll() {
         releaseDownTo(0);
         releaseUnsent();
-        service.onComplete();
+        usage.charge(0, -replyBytes.getAndSet(-1));
     }
 
     private void releaseUnsent() {
@@ -169,6 +162,14 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
         @Override
         public void sendMessage(R reply) {
+            if (method.getType().serverSendsOneMessage()
+                    && reply instanceof Message message
+                    && replyBytes.compareAndSet(0, message.getSerializedSize())) {
+                usage.charge(0, message.getSerializedSize());
+            }
+            if (usage.isClosed() && method.getType().serverSendsOneMessage()) {
+                return;
+            }
             if (!isReady() && !isCancelled()) {
                 unsentBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);
                 usage.charge(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);

@@ -19,6 +19,8 @@ import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.rpc.ShardGrpc;
+import io.redpoll.proto.rpc.StatusReply;
+import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.GrpcFrames;
 import java.io.IOException;
@@ -122,6 +124,28 @@ class PeerMemoryTest {
         var request = LeadRequest.newBuilder().setMap(map).build();
         assertOnlySenderIsClosed(
                 new GrpcFrames().call("redpoll.shard.Shard/Lead").message(request.toByteArray()));
+    }
+
+    @Test
+    void malformedRequestClosesTheConnection() throws IOException {
+        assertOnlySenderIsClosed(new GrpcFrames().call(DELIVER).message(new byte[] {10, 99}));
+    }
+
+    @Test
+    void unreadSingleRepliesAreBounded() throws IOException {
+        server.offer(new ShardGrpc.ShardImplBase() {
+            @Override
+            public void status(StatusRequest request, StreamObserver<StatusReply> reply) {
+                reply.onNext(
+                        StatusReply.newBuilder().setHost("x".repeat(1 << 20)).build());
+                reply.onCompleted();
+            }
+        });
+        var frames = new GrpcFrames();
+        for (int i = 0; i < 8; i++) {
+            frames.call("redpoll.shard.Shard/Status").message(new byte[0]).endRequest();
+        }
+        assertOnlySenderIsClosed(frames);
     }
 
     @Test

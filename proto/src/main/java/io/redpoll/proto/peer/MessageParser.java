@@ -1,0 +1,39 @@
+package io.redpoll.proto.peer;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Objects;
+
+/// Parses a message of a peer, and charges its heap before it is allocated.
+final class MessageParser {
+    @FunctionalInterface
+    interface Charges {
+        /// @throws IOException if the memory is refused
+        void charge(long bytes) throws IOException;
+    }
+
+    private MessageParser() {}
+
+    /// Closes the stream as soon as it is read.
+    ///
+    /// @throws IOException if the message is malformed or does not fit
+    static <M> M parse(Marshaller<M> type, InputStream encoded, Charges charges) throws IOException {
+        int length = encoded.available();
+        charges.charge(length);
+        var bytes = new byte[length];
+        new DataInputStream(encoded).readFully(bytes);
+        encoded.close();
+        var marshaller = (PrototypeMarshaller<M>) type;
+        var prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
+        charges.charge(ParsedSize.of(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes)));
+        var in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+        in.enableAliasing(true);
+        return marshaller.getMessageClass().cast(prototype.getParserForType().parseFrom(in));
+    }
+}
