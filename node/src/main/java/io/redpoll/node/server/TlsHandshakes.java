@@ -13,6 +13,7 @@ import io.redpoll.node.command.Sessions;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.node.command.User;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MemoryCeiling;
@@ -89,6 +90,9 @@ final class TlsHandshakes {
         boolean isNative = encryption.engine() instanceof ReferenceCountedOpenSslEngine;
         addPending(channel, isNative ? NATIVE_ENGINE_HEAP_BYTES : JDK_ENGINE_HEAP_BYTES);
         channel.closeFuture().addListener(closed -> removePending(channel));
+        if (!isNative) {
+            channel.pipeline().addLast(new KeyUpdateLimit());
+        }
         channel.pipeline().addLast(encryption, new Handshake(encryption));
     }
 
