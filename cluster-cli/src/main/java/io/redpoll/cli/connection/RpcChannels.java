@@ -27,7 +27,7 @@ public final class RpcChannels implements AutoCloseable {
         isEncrypted = credentials.tls() != null;
         var nodeLogin = credentials.nodeLogin();
         sentinelLogin = credentials.sentinelLogin();
-        peers = new PeerChannels(() -> nodeLogin, credentials::tls);
+        peers = new PeerChannels(() -> nodeLogin, credentials::tls).unbounded();
     }
 
     /// The channel to a node.

@@ -46,6 +46,13 @@ final class InboundFrames extends ChannelDuplexHandler {
         this.usage = usage;
     }
 
+    /// For an outgoing connection: a server sends only frames.
+    static InboundFrames fromServer(PeerMemory.Usage usage) {
+        var frames = new InboundFrames(usage);
+        frames.hasPreface = true;
+        return frames;
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         var received = (ByteBuf) message;

@@ -3,6 +3,8 @@ package io.redpoll.proto.peer;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.Codec;
+import io.grpc.DecompressorRegistry;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.InsecureChannelCredentials;
@@ -11,10 +13,14 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
+import io.redpoll.proto.net.KeyUpdateLimit;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +30,10 @@ import org.jspecify.annotations.Nullable;
 /// A connection goes to the port for clients: first TLS if it is configured, then AUTH, then UPGRADE, then HTTP/2.
 /// [PeerErrors] explains the failures.
 public final class PeerChannels {
+    /// The buffers of all outgoing connections.
+    private static final PeerMemory MEMORY = new PeerMemory(HeapBudget.PEERS.bytesMax());
+
+    private final boolean isBounded;
     private final Supplier<PeerLogin> login;
     private final Supplier<@Nullable SslContext> tls;
 
@@ -31,6 +41,11 @@ public final class PeerChannels {
     ///
     /// @param tls returns null if connections do not use TLS
     public PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tls) {
+        this(login, tls, true);
+    }
+
+    private PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tls, boolean isBounded) {
+        this.isBounded = isBounded;
         this.login = login;
         this.tls = tls;
     }
@@ -42,7 +57,12 @@ public final class PeerChannels {
 
     /// Channels with the same TLS settings and another login.
     public PeerChannels as(PeerLogin other) {
-        return new PeerChannels(() -> other, tls);
+        return new PeerChannels(() -> other, tls, isBounded);
+    }
+
+    /// Channels without memory limits, for a tool that receives the data of many nodes at once.
+    public PeerChannels unbounded() {
+        return new PeerChannels(login, tls, false);
     }
 
     /// The login of new connections.
@@ -70,6 +90,10 @@ public final class PeerChannels {
         var builder = UncheckedHostResolver.isNeeded(host)
                 ? NettyChannelBuilder.forTarget(UncheckedHostResolver.target(host, port), plain)
                 : NettyChannelBuilder.forAddress(host, port, plain);
+        if (isBounded) {
+            builder.intercept(new BoundedReplies())
+                    .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
+        }
         return builder.eventLoopGroup(PeerLoops.SHARED)
                 .channelFactory(() -> socket(host, port, request))
                 .intercept(new LoginAdvice());
@@ -79,10 +103,24 @@ public final class PeerChannels {
         Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
         var encryption = tls.get();
         if (encryption != null) {
-            socket.pipeline().addLast(encryption.newHandler(socket.alloc(), host, port));
+            socket.pipeline().addLast(new KeyUpdateLimit(), encryption.newHandler(socket.alloc(), host, port));
         }
         socket.pipeline().addLast(new UpgradeHandshake(login.get(), request, encryption != null));
+        if (isBounded) {
+            socket.pipeline().addLast(new FramesAfterUpgrade());
+        }
         return socket;
+    }
+
+    /// Begins to charge the buffers of a connection when it has switched to HTTP/2.
+    private static final class FramesAfterUpgrade extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+            var usage = MEMORY.open(true, context::close);
+            context.channel().closeFuture().addListener(closed -> usage.close());
+            context.pipeline().addAfter(context.name(), null, InboundFrames.fromServer(usage));
+            context.fireChannelActive();
+        }
     }
 
     /// Adds the name of the directive to a refusal, because only the caller knows where its login comes from.

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Bounds the memory of all connections of a [PeerServer]. Safe for use by any thread.
+/// Bounds the memory of all connections of a [PeerServer], or of all [PeerChannels]. Safe for use by any thread.
 ///
 /// A hostile peer cannot be told from a sentinel, so refusing new connections would let it keep sentinels out. Instead,
 /// room is made by closing a connection: one of a user that is not trusted, or else the one that holds most. If all

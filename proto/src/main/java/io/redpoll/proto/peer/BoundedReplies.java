@@ -1,0 +1,123 @@
+package io.redpoll.proto.peer;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.rpc.StatusRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.function.BooleanSupplier;
+
+/// Charges the replies of other processes before they are parsed. A reply that does not fit cancels its call.
+final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marshaller<InputStream> {
+    /// Charged even if requests have used up the share, so that they cannot interrupt replication.
+    private static final HeapAccount HEAP = HeapBudget.PEERS.open();
+
+    /// Smaller amounts are not charged, so that heartbeats and votes always fit.
+    private static final int FREE_BYTES = 4 << 10;
+
+    /// The limit for the state of a node, which a sentinel keeps for each node.
+    private static final int STATE_BYTES_MAX = 32 << 10;
+
+    @Override
+    @SuppressWarnings("unchecked") // only the listener gets replies, and it is replaced
+    public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        var unparsed = next.newCall(
+                method.toBuilder(method.getRequestMarshaller(), this).build(), options);
+        return new SimpleForwardingClientCall<>((ClientCall<Q, R>) unparsed) {
+            private volatile boolean isState = "redpoll.shard.Shard".equals(method.getServiceName())
+                    && !"GiveSlot".equals(method.getBareMethodName());
+
+            @Override
+            public void start(Listener<R> listener, Metadata headers) {
+                unparsed.start(new Receiver<>(method, listener, () -> isState), headers);
+            }
+
+            @Override
+            public void sendMessage(Q request) {
+                if (isState && request instanceof StatusRequest status && status.getWithMap()) {
+                    isState = false;
+                }
+                super.sendMessage(request);
+            }
+        };
+    }
+
+    @Override
+    public InputStream stream(InputStream message) {
+        return message;
+    }
+
+    @Override
+    public InputStream parse(InputStream message) {
+        return message;
+    }
+
+    private static final class Receiver<R> extends ClientCall.Listener<InputStream> {
+        private final MethodDescriptor<?, R> method;
+        private final ClientCall.Listener<R> caller;
+        private final BooleanSupplier isState;
+        private long chargedBytes;
+
+        Receiver(MethodDescriptor<?, R> method, ClientCall.Listener<R> caller, BooleanSupplier isState) {
+            this.method = method;
+            this.caller = caller;
+            this.isState = isState;
+        }
+
+        @Override
+        public void onMessage(InputStream encoded) {
+            try {
+                caller.onMessage(MessageParser.parse(method.getResponseMarshaller(), encoded, this::charge));
+            } catch (IOException refused) {
+                throw new UncheckedIOException(refused); // gRPC cancels the call
+            } finally {
+                if (!method.getType().serverSendsOneMessage()) { // gRPC keeps a single reply until the call ends
+                    release();
+                }
+            }
+        }
+
+        private void charge(long bytes) throws IOException {
+            if (bytes > FREE_BYTES) {
+                HEAP.charge(bytes);
+                chargedBytes += bytes;
+                if (isState.getAsBoolean() ? chargedBytes > STATE_BYTES_MAX : HEAP.usedBytes() > HEAP.bytesMax()) {
+                    release();
+                    throw new IOException("its reply is too large for the heap");
+                }
+            }
+        }
+
+        private void release() {
+            if (chargedBytes > 0) {
+                HEAP.release(chargedBytes);
+                chargedBytes = 0;
+            }
+        }
+
+        @Override
+        public void onHeaders(Metadata headers) {
+            caller.onHeaders(headers);
+        }
+
+        @Override
+        public void onReady() {
+            caller.onReady();
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            release();
+            caller.onClose(status, trailers);
+        }
+    }
+}
