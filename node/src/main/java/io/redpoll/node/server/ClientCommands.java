@@ -81,6 +81,7 @@ public final class ClientCommands implements Family {
         var filter = ClientFilter.toList(call, users, databases);
         // Not on the heap, because the names of clients can be long.
         var text = new RespWriter(ByteBufAllocator.DEFAULT);
+        text.checkGrowth(bytes -> call.memory().require(2 * bytes));
         try {
             sessions.all().stream()
                     .filter(filter::means)

@@ -51,6 +51,9 @@ final class Listeners implements AutoCloseable {
     /// The limit of Linux for `sun_path`.
     private static final int UNIX_PATH_BYTES_MAX = 107;
 
+    /// As in Redis. Each address takes a file descriptor.
+    private static final int ADDRESSES_MAX = 16;
+
     private static final List<PosixFilePermission> PERMISSIONS_FROM_LAST_BIT = List.of(
             PosixFilePermission.OTHERS_EXECUTE,
             PosixFilePermission.OTHERS_WRITE,
@@ -124,6 +127,9 @@ final class Listeners implements AutoCloseable {
     synchronized void move(Place to, int backlog) throws ConfigException {
         if (to.equals(place)) {
             return;
+        }
+        if (to.addresses().size() > Math.max(ADDRESSES_MAX, place.addresses().size())) {
+            throw new ConfigException("bind", "Too many bind addresses specified.");
         }
         var former = listening.stream()
                 .filter(channel -> channel.localAddress() instanceof InetSocketAddress)

@@ -36,6 +36,9 @@ public final class RespServer implements AutoCloseable {
     private static final long DRAIN_SECONDS = 1;
     private static final int KEEPALIVE_PROBES = 3;
 
+    /// Linux refuses a longer time.
+    private static final int KEEPALIVE_SECONDS_MAX = 32_767;
+
     private final ServerLimits limits;
     private final Sessions sessions;
     private final ReplyGate gate;
@@ -195,7 +198,7 @@ public final class RespServer implements AutoCloseable {
 
     private void keepAlive(Channel channel) {
         if (channel instanceof EpollSocketChannel tcp) {
-            keepAlive(tcp.config(), limits.keepaliveSeconds());
+            keepAlive(tcp.config(), Math.min(limits.keepaliveSeconds(), KEEPALIVE_SECONDS_MAX));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.redpoll.node.tls;
 
+import io.redpoll.proto.process.HeapBudget;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads the blocks of one kind from a PEM file. As in OpenSSL, other blocks and text between them are skipped.
 final class PemFile extends PEMParser {
     /// The largest file that is read: much larger than any chain of certificates.
-    private static final long FILE_BYTES_MAX = 16 << 20;
+    private static final long FILE_BYTES_MAX = Math.min(16 << 20, HeapBudget.COMMANDS.bytesMax() / 12);
 
     private final String kind;
 
@@ -24,10 +25,16 @@ final class PemFile extends PEMParser {
     }
 
     private static String text(Path file) throws IOException {
-        if (Files.size(file) > FILE_BYTES_MAX) {
+        long size = Files.size(file);
+        if (!Files.isRegularFile(file)) { // a device or a pipe may never end
+            throw new IOException("it is not a regular file");
+        }
+        if (size > FILE_BYTES_MAX) {
             throw new IOException("the file is too large");
         }
-        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).replace("\uFEFF", "");
+        try (var in = Files.newInputStream(file)) {
+            return new String(in.readNBytes((int) size), StandardCharsets.UTF_8).replace("\uFEFF", "");
+        }
     }
 
     /// The next block; null at the end of the file.
