@@ -50,6 +50,9 @@ public final class ClientBudget {
     /// limits. Replicas need little else.
     private static final int REPLICA_BYTES_MAX = 1 << 20;
 
+    /// More than replication puts into a connection. Further output is replies from before PSYNC.
+    private static final int STREAM_BYTES_MAX = 2 << 20;
+
     /// The memory of the machine or the container.
     private static final long MACHINE_BYTES =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
@@ -128,7 +131,7 @@ public final class ClientBudget {
         if (!session.isReplica()) {
             return of(session);
         }
-        long bytes = withoutOutput(session);
+        long bytes = withoutOutput(session) + Math.max(0, session.connection().outputBytes() - STREAM_BYTES_MAX);
         return bytes > REPLICA_BYTES_MAX ? bytes : 0;
     }
 

@@ -599,7 +599,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// If the client is slow, small messages are appended to the reply buffer, because each separate buffer that
     /// waits for the client uses some heap.
     private void sendBehindReplies(ByteBuf message) {
-        boolean mayWait = !isGone && !session.isClosing() && !session.isReplica();
+        if (session.isReplica()) {
+            message.release();
+            close(); // the replica would mistake the message for a part of the stream
+            return;
+        }
+        boolean mayWait = !isGone && !session.isClosing();
         if (mayWait && !replies.takesMore() && message.readableBytes() < REPLY_BYTES_MAX) {
             session.reply().append(message);
             flush();
@@ -715,7 +720,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         long hardBytes = limits.outputLimit(session.isSubscriber()).hardBytes();
         long unreadBytes = outputBytes() + bytes;
         boolean isTooMuch = hardBytes > 0 && unreadBytes > hardBytes;
-        if (session.isReplica() || (!isTooMuch && sessions.budget().takesReply(session, bytes))) {
+        if (!isTooMuch && sessions.budget().takesReply(session, bytes)) {
             return true;
         }
         if (channel.isOpen()) { // the command may continue, and check again
