@@ -9,6 +9,8 @@ import io.redpoll.node.journal.Reader;
 import io.redpoll.node.journal.RecordText;
 import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.time.MonotonicClock;
@@ -48,6 +50,10 @@ final class CommandStream implements Runnable {
     private static final int LARGE_BYTES = 1 << 20;
     private static final long SLEEP_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int PLACES = 4096;
+
+    /// The heap of a command that waits for the thread.
+    private static final int UNWRITTEN_BYTES = 200;
+
     private static final byte[] GETACK =
             "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -73,6 +79,8 @@ final class CommandStream implements Runnable {
 
     /// Commands that are not in the journal, until the thread adds them to the stream.
     private final Queue<ByteBuf> unwritten = new ConcurrentLinkedQueue<>();
+
+    private final HeapAccount unwrittenHeap = HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 5);
 
     // Written under the monitor.
     private volatile boolean isUnused = true;
@@ -245,8 +253,13 @@ final class CommandStream implements Runnable {
 
     /// Adds a command that is not in the journal. Returns at once; the stream's thread writes the command soon.
     ///
-    /// @param command the encoded command; the stream releases it
+    /// @param command the encoded command; the stream releases it, and drops it if too many are waiting
     void add(ByteBuf command) {
+        if (unwrittenHeap.usedBytes() >= unwrittenHeap.bytesMax()) {
+            command.release();
+            return;
+        }
+        unwrittenHeap.charge(UNWRITTEN_BYTES);
         unwritten.add(command);
         if (ended) {
             dropUnwritten();
@@ -260,8 +273,16 @@ final class CommandStream implements Runnable {
         add(Unpooled.directBuffer(command.length).writeBytes(command));
     }
 
+    private @Nullable ByteBuf pollUnwritten() {
+        var command = unwritten.poll();
+        if (command != null) {
+            unwrittenHeap.release(UNWRITTEN_BYTES);
+        }
+        return command;
+    }
+
     private void dropUnwritten() {
-        for (var command = unwritten.poll(); command != null; command = unwritten.poll()) {
+        for (var command = pollUnwritten(); command != null; command = pollUnwritten()) {
             command.release();
         }
     }
@@ -269,7 +290,7 @@ final class CommandStream implements Runnable {
     private synchronized boolean writeOn() {
         boolean isAny = false;
         long endMax = end + LARGE_BYTES;
-        for (var command = unwritten.poll(); command != null; command = unwritten.poll()) {
+        for (var command = pollUnwritten(); command != null; command = pollUnwritten()) {
             if (!isUnused) {
                 append(command.memoryAddress() + command.readerIndex(), command.readableBytes());
                 isAny = true;

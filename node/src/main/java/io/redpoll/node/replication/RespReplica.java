@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
 final class RespReplica implements Replica {
     private static final Logger LOG = Logger.getLogger(RespReplica.class.getName());
     private static final int WINDOW_BYTES = 1 << 20;
+
+    /// Each buffer in the socket's queue takes heap, however short it is.
+    private static final int WINDOW_BUFFERS = 48;
+
     private static final int CHUNK_BYTES = 128 << 10;
     private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -48,6 +52,9 @@ final class RespReplica implements Replica {
 
     @GuardedBy("this")
     private long underWay;
+
+    @GuardedBy("this")
+    private int unsentBuffers;
 
     /// The place that FULLRESYNC has announced; null before that. Used only by [#thread].
     private CommandStream.@Nullable Place announced;
@@ -129,6 +136,7 @@ final class RespReplica implements Replica {
 
     /// Continues from the replica's offset.
     void goOn(String reply) {
+        leaveIfEnded();
         synchronized (this) {
             push(reply);
             stage = Stage.ONLINE;
@@ -198,6 +206,14 @@ final class RespReplica implements Replica {
     private void join() {
         place = null;
         home.join(this);
+        leaveIfEnded();
+    }
+
+    /// A replica that has ended before it joined the stream would keep all of the stream in memory.
+    private void leaveIfEnded() {
+        if (ended != null) {
+            home.left(this);
+        }
     }
 
     /// Called periodically while the snapshot is written.
@@ -270,7 +286,7 @@ final class RespReplica implements Replica {
     }
 
     private synchronized boolean isFull() {
-        return underWay >= WINDOW_BYTES;
+        return underWay >= WINDOW_BYTES || unsentBuffers >= WINDOW_BUFFERS;
     }
 
     @GuardedBy("this")
@@ -282,12 +298,14 @@ final class RespReplica implements Replica {
     private void push(ByteBuf bytes) {
         int length = bytes.readableBytes();
         underWay += length;
+        unsentBuffers++;
         session.connection().push(bytes, () -> taken(length));
     }
 
     private void taken(int bytes) {
         synchronized (this) {
             underWay -= bytes;
+            unsentBuffers--;
         }
         if (stage == Stage.ONLINE) {
             sendOn();
@@ -313,7 +331,7 @@ final class RespReplica implements Replica {
             return;
         }
         synchronized (this) {
-            while (ended == null && underWay < WINDOW_BYTES) {
+            while (ended == null && !isFull()) {
                 var bytes = stream.take(from, CHUNK_BYTES);
                 if (bytes == null) {
                     return;
@@ -339,7 +357,7 @@ final class RespReplica implements Replica {
     /// Called once a second: sends a heartbeat if there is nothing else to send.
     void keepAlive() {
         synchronized (this) {
-            if (stage == Stage.WAIT_BGSAVE && ended == null) {
+            if (stage == Stage.WAIT_BGSAVE && ended == null && !isFull()) {
                 push("\n");
             }
         }
