@@ -7,10 +7,21 @@ import java.util.stream.Collectors;
 
 /// Where another process listens.
 public record HostAndPort(String host, int port) {
+    private static final int HOST_LENGTH_MAX = 512;
+
     public HostAndPort {
         if (host.isEmpty() || port < 0 || port > 65535) {
             throw new IllegalArgumentException("no host and port: '" + host + "', " + port);
         }
+    }
+
+    /// Whether an address from a client or a peer is safe to write to a file: its host is one short word.
+    public static boolean isValid(String host, int port) {
+        return !host.isEmpty()
+                && host.length() <= HOST_LENGTH_MAX
+                && host.chars().noneMatch(next -> next <= ' ' || next == '"' || next == '\'')
+                && port >= 0
+                && port <= 65535;
     }
 
     /// `host:port`; the last colon separates them, so that an IPv6 address needs no brackets, but may have them.

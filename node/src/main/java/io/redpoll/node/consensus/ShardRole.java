@@ -1,7 +1,9 @@
 package io.redpoll.node.consensus;
 
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.rpc.FollowReply;
@@ -198,6 +200,10 @@ public final class ShardRole {
     }
 
     private @Nullable String refusePromise(PromiseRequest request) {
+        if (!EpochTable.isStorable(request.getEpoch(), request.getCoordinator())
+                || !Ids.isValid(request.getShardId())) {
+            return "the epoch, its coordinator or the shard is invalid";
+        }
         if (isOfOtherShard(request.getShardId())) {
             return "this node is of shard " + identity.shardId();
         }

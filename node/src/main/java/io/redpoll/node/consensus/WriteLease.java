@@ -47,6 +47,9 @@ public final class WriteLease {
     /// Subtracted from the current time to get a time that is older than any lease.
     private static final long NEVER_NS = Long.MAX_VALUE / 4;
 
+    /// More than can be connected. So many cannot all confirm the lease, and further ones make no difference.
+    private static final int SUCCESSORS_MAX = 1024;
+
     /// Those who renew the lease. No method blocks.
     public interface Grantors {
         /// For each connected replica by its id: when the last message that it has acknowledged was sent.
@@ -284,7 +287,9 @@ public final class WriteLease {
             return;
         }
         var confirmations = grantors.confirmations();
-        successors.addAll(confirmations.keySet());
+        if (successors.size() < SUCCESSORS_MAX) {
+            successors.addAll(confirmations.keySet());
+        }
         confirmedAtNs = nowNs
                 - successors.stream()
                         .mapToLong(id -> nowNs - confirmations.getOrDefault(id, nowNs - NEVER_NS))

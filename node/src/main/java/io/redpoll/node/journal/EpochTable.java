@@ -1,5 +1,6 @@
 package io.redpoll.node.journal;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,11 @@ public final class EpochTable {
     /// The maximum number of epochs in the table. The records of older epochs are not kept, so no follower can ask for
     /// them.
     static final int STARTS_MAX = 512;
+
+    /// The limit for an epoch or an offset from a peer. The files allow 18 digits, so it leaves room to count on.
+    public static final long NUMBER_MAX = 1L << 59;
+
+    static final int COORDINATOR_BYTES_MAX = 128;
 
     /// An epoch's beginning.
     ///
@@ -41,6 +47,15 @@ public final class EpochTable {
             table = table.with(start.epoch(), start.offset(), start.coordinator());
         }
         return table;
+    }
+
+    /// Whether an epoch from a peer can be written to the files and read again.
+    public static boolean isStorable(long epoch, String coordinator) {
+        return epoch > 0
+                && epoch <= NUMBER_MAX
+                && coordinator.getBytes(StandardCharsets.UTF_8).length <= COORDINATOR_BYTES_MAX
+                && coordinator.indexOf('\n') < 0
+                && coordinator.indexOf('\uFFFD') < 0; // it replaces malformed bytes, which changes the length
     }
 
     /// This table with one more epoch, newer than all.

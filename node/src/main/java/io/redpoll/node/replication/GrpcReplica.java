@@ -59,6 +59,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
     private volatile long dueAtNs;
 
     private volatile boolean isClosed;
+    private long timeoutNs;
 
     /// @param host address of the follower: the one that it announces, otherwise that of the connection
     /// @param loop the event loop of the connection
@@ -89,7 +90,9 @@ final class GrpcReplica implements Replica, Feed.Transport {
                 .unstarted(this::synchronize);
     }
 
-    void start() {
+    /// @param timeoutSeconds `repl-timeout`
+    void start(int timeoutSeconds) {
+        timeoutNs = TimeUnit.SECONDS.toNanos(timeoutSeconds);
         thread.start();
     }
 
@@ -195,7 +198,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
         try {
             loop.execute(this::wakePeriodically);
             if (!resume()) {
-                new SnapshotSender(data, feed, this).run(() -> {
+                new SnapshotSender(data, feed, this, timeoutNs).run(() -> {
                     feeds.countFullSync();
                     stage = Stage.SEND_BULK;
                 });

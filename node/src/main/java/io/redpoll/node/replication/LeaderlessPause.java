@@ -2,8 +2,10 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.Pauses;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Pauses commands while the shard has no leader, so that they wait instead of failing.
 ///
@@ -23,6 +25,7 @@ final class LeaderlessPause {
     private final ScheduledExecutorService timer;
 
     private long pause;
+    private @Nullable Future<?> pauseTimeout;
     private long vacancy;
     private boolean isOver = true;
 
@@ -39,7 +42,10 @@ final class LeaderlessPause {
     synchronized void pauseWrites(long milliseconds, boolean alsoReads) {
         pauses.begin(alsoReads ? ServingState.PAUSED | ServingState.BETWEEN_LEADERS : ServingState.PAUSED);
         long begun = ++pause;
-        timer.schedule(() -> endPause(begun), milliseconds, TimeUnit.MILLISECONDS);
+        if (pauseTimeout != null) {
+            pauseTimeout.cancel(false);
+        }
+        pauseTimeout = timer.schedule(() -> endPause(begun), milliseconds, TimeUnit.MILLISECONDS);
     }
 
     /// Ends the pause that [#pauseWrites(long, boolean)] began, so that writes continue.

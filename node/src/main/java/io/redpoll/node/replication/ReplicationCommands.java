@@ -77,7 +77,11 @@ public final class ReplicationCommands implements Family {
         if (port < 0 || port > PORT_MAX) {
             throw CommandException.INVALID_MASTER_PORT;
         }
-        change(call.session(), Optional.of(new HostAndPort(call.at(1).toString(), (int) port)));
+        var host = call.at(1).toString();
+        if (!HostAndPort.isValid(host, (int) port)) {
+            throw CommandException.error("Invalid master host");
+        }
+        change(call.session(), Optional.of(new HostAndPort(host, (int) port)));
     }
 
     final Command slaveof = runs("slaveof host port", ADMIN, NO_ASYNC_LOADING, NOSCRIPT, STALE)

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.peer.PeerConnection;
 import io.redpoll.proto.peer.Right;
 import io.redpoll.proto.process.HeapBudget;
@@ -28,7 +29,7 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
     /// Further streams get an eighth of that, because small messages take several times their size on the heap.
     private static final int LARGE_BUFFERS_MAX = 4;
 
-    /// The limit for a host and a node ID, which appear in INFO and in the log.
+    /// The limit for a node ID, which appears in INFO and in the log.
     private static final int NAME_LENGTH_MAX = 255;
 
     private final ShardMember member;
@@ -44,8 +45,8 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
     public StreamObserver<FollowerMessage> stream(StreamObserver<LeaderMessage> observer) {
         var down = (ServerCallStreamObserver<LeaderMessage>) observer;
         int count = streamCount.incrementAndGet();
-        Context.current().addListener(over -> streamCount.decrementAndGet(), Runnable::run);
         var up = new Up(down, PeerConnection.current());
+        Context.current().addListener(over -> up.leave(), Runnable::run);
         down.setOnReadyThreshold(count <= LARGE_BUFFERS_MAX ? UNDER_WAY_BYTES : UNDER_WAY_BYTES / 8);
         // With a handler, sending to a follower that has disconnected is not an error.
         down.setOnCancelHandler(up::gone);
@@ -81,6 +82,10 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
     private final class Up implements StreamObserver<FollowerMessage> {
         private final ServerCallStreamObserver<LeaderMessage> down;
         private final PeerConnection peer;
+
+        /// The call, and the thread that handles its first message. The stream counts until both have ended.
+        private final AtomicInteger users = new AtomicInteger(1);
+
         private boolean hasHello;
         private volatile boolean isGone;
         private volatile @Nullable GrpcReplica feed;
@@ -92,9 +97,15 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
 
         @Override
         public void onNext(FollowerMessage message) {
-            if (message.hasHello() && !hasHello) {
+            if (message.hasHello() && !hasHello && users.compareAndSet(1, 2)) {
                 hasHello = true;
-                Thread.startVirtualThread(() -> begin(message.getHello())); // it may wait for a change of the role
+                Thread.startVirtualThread(() -> {
+                    try {
+                        begin(message.getHello()); // it may wait for a change of the role
+                    } finally {
+                        leave();
+                    }
+                });
             } else if (message.hasAck()) {
                 var feeding = feed;
                 if (feeding != null) {
@@ -103,10 +114,16 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
             }
         }
 
+        private void leave() {
+            if (users.decrementAndGet() == 0) {
+                streamCount.decrementAndGet();
+            }
+        }
+
         private void begin(Hello hello) {
             var host = hello.getHost().isEmpty() ? peer.host() : hello.getHost();
-            if (host.length() > NAME_LENGTH_MAX || hello.getNodeId().length() > NAME_LENGTH_MAX) {
-                refuse(member.refusal("its host or its ID is too long"));
+            if (!HostAndPort.isValid(host, hello.getPort()) || hello.getNodeId().length() > NAME_LENGTH_MAX) {
+                refuse(member.refusal("its address is invalid, or its ID is too long"));
                 return;
             }
             var denial = claimsMembership(hello) ? peer.user().refusal(Right.CLUSTER) : null;
@@ -120,7 +137,7 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
             if (isGone) {
                 gone();
             }
-            admitted.start();
+            admitted.start(member.config().timeoutSeconds());
         }
 
         /// Only a node of the cluster may make its master step down, or acknowledge writes as one of its replicas.

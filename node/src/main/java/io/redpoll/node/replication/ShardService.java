@@ -6,6 +6,9 @@ import io.grpc.stub.StreamObserver;
 import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotOwnership;
+import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerConnection;
 import io.redpoll.proto.peer.Right;
@@ -173,7 +176,14 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void follow(FollowRequest request, StreamObserver<FollowReply> reply) {
-        answer(reply, () -> member.follow(request));
+        answer(
+                reply,
+                () -> HostAndPort.isValid(request.getLeaderHost(), request.getLeaderPort())
+                                && Ids.isValid(request.getLeaderId())
+                        ? member.follow(request)
+                        : FollowReply.newBuilder()
+                                .setReason("the address or the ID is invalid")
+                                .build());
     }
 
     @Override
@@ -188,6 +198,11 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void giveSlot(GiveSlotRequest request, StreamObserver<ProposalReply> reply) {
+        if (request.getSlot() < 0 || request.getSlot() >= HashSlot.COUNT) {
+            reply.onError(
+                    Status.INVALID_ARGUMENT.withDescription("Invalid slot").asRuntimeException());
+            return;
+        }
         answer(
                 reply,
                 () -> slots == null

@@ -10,7 +10,9 @@ import java.util.logging.Logger;
 
 /// Takes a snapshot and sends it to a follower, on a thread that may wait. If writers add too many records to the
 /// snapshot before a slow follower takes them, the feed ends.
-record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica) {
+///
+/// @param timeoutNs how long a follower that does not read may keep other snapshots waiting
+record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeoutNs) {
     private static final Logger LOG = Logger.getLogger(SnapshotSender.class.getName());
     private static final int BATCH_BYTES = 256 << 10;
     private static final long TURN_MS = 100;
@@ -88,6 +90,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica) {
 
     /// Waits until gRPC accepts more. Returns false if the feed has ended.
     private boolean awaitRoom(RespSnapshotEncoder text) {
+        long beganNs = data.time().nowNs();
         while (!feed.isOver()) {
             if (text.isOverrun()) {
                 feed.end("the follower takes the snapshot too slowly");
@@ -96,6 +99,8 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica) {
             } else if (replica.stalledNs() > CHECK_NS && data.cuts().isAwaited()) {
                 // The command that blocks the event loop may be the one that waits for this snapshot to end.
                 feed.end("a command needs a snapshot of its own");
+            } else if (data.time().nowNs() - beganNs > timeoutNs && data.cuts().isAwaited()) {
+                feed.end("the follower has not read the snapshot within repl-timeout");
             } else {
                 data.time().parkNs(this, CHECK_NS);
             }

@@ -1,25 +1,32 @@
 package io.redpoll.node.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
+import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.proto.rpc.BackupGrpc;
 import io.redpoll.proto.rpc.BackupRequest;
+import io.redpoll.proto.rpc.FollowRequest;
 import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.PrepareCut;
+import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ReplicaLimitsTest {
     private static final BackupRequest PREPARE = BackupRequest.newBuilder()
@@ -99,5 +106,58 @@ class ReplicaLimitsTest {
         return FollowerMessage.newBuilder()
                 .setHello(Hello.newBuilder().setNodeId("%040d".formatted(number)))
                 .build();
+    }
+
+    @Test
+    void replicaThatDoesNotReadGivesWayToOtherSnapshots() throws Exception {
+        try (var node = TestServers.start("--repl-timeout", "1");
+                var hostile = new TestPeer(node.port());
+                var client = new RespClient(node.port())) {
+            client.ask("SETRANGE k 30000000 x");
+            ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(0));
+            Await.info(client, "replication", "send_bulk");
+            assertEquals("+OK", client.ask("SAVE"));
+        }
+    }
+
+    @Test
+    void replyToAReplicaIsLimited(@TempDir Path directory) throws IOException {
+        try (var node = NodeProcess.limitedTo(256, directory);
+                var replica = new RespClient(node.port);
+                var client = new RespClient(node.port)) {
+            client.ask("SETRANGE k 1000000 x");
+            replica.send("PSYNC ? -1");
+            Await.info(client, "replication", "connected_slaves:1");
+            replica.send("MGET" + " k".repeat(400));
+            Await.info(client, "replication", "connected_slaves:0");
+            assertTrue(node.peakMib() < 256, node.peakMib() + " MiB");
+        }
+    }
+
+    @Test
+    void replicaThatSubscribesIsClosedByTheFirstMessage() throws IOException {
+        try (var node = TestServers.start();
+                var replica = new RespClient(node.port());
+                var client = new RespClient(node.port())) {
+            replica.ask("HELLO 3");
+            replica.ask("SUBSCRIBE channel");
+            replica.send("PSYNC ? -1");
+            Await.info(client, "replication", "connected_slaves:1");
+            client.ask("PUBLISH channel x");
+            Await.info(client, "replication", "connected_slaves:0");
+        }
+    }
+
+    @Test
+    void valuesThatTheFilesCannotHoldAreRefused() throws IOException {
+        try (var node = TestServers.start();
+                var peer = new TestPeer(node.port());
+                var client = new RespClient(node.port())) {
+            assertEquals("-ERR Invalid master host", client.ask("REPLICAOF \"a\\nb\" 1"));
+            var promise = PromiseRequest.newBuilder().setEpoch(Long.MAX_VALUE);
+            assertFalse(peer.shard().promise(promise.build()).getGranted());
+            var follow = FollowRequest.newBuilder().setEpoch(9).setLeaderHost("a\nb");
+            assertFalse(peer.shard().follow(follow.build()).getFollowing());
+        }
     }
 }
