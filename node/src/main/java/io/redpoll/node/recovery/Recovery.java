@@ -625,6 +625,21 @@ public final class Recovery implements AutoCloseable {
         dispatch.state().lift(ServingState.LOADING);
     }
 
+    /// Loads the append-only file again, after the data was deleted for a snapshot that has turned out to be invalid.
+    /// Without such a file, the node stays empty, as in Redis, and [lacks writes][#lacksWrite()].
+    public void restoreDeletedData() throws IOException {
+        var writing = writer;
+        if (writing == null
+                || transitory
+                || !writing.isComplete()
+                || dispatch.state().is(ServingState.DISK_FULL)) {
+            writeIsMissing();
+        } else {
+            writing.close();
+            reload();
+        }
+    }
+
     /// Writes what was appended, and calls fsync.
     @Override
     public void close() throws IOException {

@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.journal.Rewrite;
+import io.redpoll.node.recovery.Recovery;
 import io.redpoll.node.store.Keyspace;
 import java.io.IOException;
 import java.util.List;
@@ -51,15 +52,33 @@ final class DataReplacement {
     }
 
     /// Like [#run(List, BooleanSupplier)], if there is no memory for old and new data together: deletes the old data
-    /// before it loads the new. The process ends if that fails.
+    /// before it loads the new.
+    ///
+    /// @throws IllegalStateException if the new data cannot be loaded: see [Recovery#restoreDeletedData()]
     boolean runAfterDeletion(Loading loading, BooleanSupplier givenUp) throws IOException, InterruptedException {
         if (!awaitTurn(givenUp)) {
             return false;
         }
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
         @Nullable Rewrite[] begun = {null};
-        data.recovery().loadAfterDeletion(() -> begun[0] = replace(replacementOf(loading.run())));
+        @Nullable Exception[] failure = {null};
+        data.recovery().loadAfterDeletion(() -> {
+            Runnable replacementOfLibraries;
+            try {
+                replacementOfLibraries = replacementOf(loading.run());
+            } catch (IOException | RuntimeException e) {
+                failure[0] = e;
+                fresh.deleteAll();
+                data.recovery().restoreDeletedData();
+                data.dispatch().touchAll();
+                return;
+            }
+            begun[0] = replace(replacementOfLibraries);
+        });
         end(begun[0]);
+        if (failure[0] != null) {
+            throw new IllegalStateException(failure[0]);
+        }
         return true;
     }
 

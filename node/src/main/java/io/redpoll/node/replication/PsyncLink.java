@@ -157,6 +157,9 @@ final class PsyncLink implements MasterLink {
                     warnOnce(ErrorText.of(e));
                 } catch (IllegalStateException e) {
                     position = RedisPosition.NONE; // the same bytes would fail again
+                    if (data.recovery().lacksWrite()) {
+                        caughtUp = false;
+                    }
                     warnOnce(ErrorText.of(e));
                 } finally {
                     disconnected();
