@@ -354,7 +354,7 @@ public final class Call implements Arguments {
     /// had timed out. The same applies on a worker thread: a blocking command moves there only if its keys had many
     /// elements a moment ago.
     public boolean mayWait() {
-        return !session.isQueueing() && !session.isOfScript() && !session.isOffloaded();
+        return !session.isQueueing() && !session.isOfScript() && !session.isOffloaded() && !isFromServer();
     }
 
     /// Blocks the session until one of the awaited keys has a value; replies with nil if the command may not wait.

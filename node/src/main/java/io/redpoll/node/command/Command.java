@@ -130,6 +130,11 @@ public final class Command {
         return isWrite || (has(Flag.MAY_REPLICATE) && declared.replicates.test(call));
     }
 
+    /// Whether a journal record or a snapshot may contain this command.
+    public boolean isJournalled() {
+        return isWrite || name.equals("select") || name.equals("pfcount");
+    }
+
     /// Whether there is any key to find in a call.
     public boolean hasKeys() {
         return !layout.specs().isEmpty();

@@ -1,6 +1,7 @@
 package io.redpoll.node.consensus;
 
 import com.google.protobuf.ByteString;
+import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.proto.error.ErrorText;
@@ -41,6 +42,9 @@ public final class Follower {
 
     /// The delay of an acknowledgement for which nobody waits.
     private static final long ACK_DELAY_MS = 100;
+
+    /// The reason of a refusal appears in INFO and in the log.
+    private static final int REASON_LENGTH_MAX = 1024;
 
     /// The state of the link to the leader.
     public enum Link {
@@ -384,10 +388,11 @@ public final class Follower {
     /// Handles a refusal. The configuration may name a node that has since become a replica. If sentinels watch that
     /// replica, this node follows the replica's master instead, so that the sentinels can find this node.
     private void refused(Refusal refusal) {
-        boolean isElsewhere = !refusal.getLeaderHost().isEmpty()
+        boolean isElsewhere = HostAndPort.isValid(refusal.getLeaderHost(), refusal.getLeaderPort())
                 && !(refusal.getLeaderHost().equals(settings.host()) && refusal.getLeaderPort() == settings.port());
         if (!isNamedByAddress() || !leader.isAt(named) || !isElsewhere) {
-            retry(refusal.getReason());
+            var reason = refusal.getReason();
+            retry(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
             return;
         }
         leader = leader.movedTo(refusal.getLeaderHost(), refusal.getLeaderPort());
@@ -396,6 +401,10 @@ public final class Follower {
     }
 
     private void welcome(Welcome welcome) throws IOException, InterruptedException {
+        if (link != Link.CONNECTING || !LeaderCheck.isWellFormed(welcome)) {
+            retryLater("it sent an unexpected or invalid greeting");
+            return;
+        }
         var history = EpochTables.fromWire(welcome.getHistoryList());
         if (hasGivenUpThisShard(welcome)) {
             LOG.log(

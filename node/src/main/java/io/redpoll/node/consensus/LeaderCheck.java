@@ -2,9 +2,11 @@ package io.redpoll.node.consensus;
 
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.Welcome;
 import java.io.IOException;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a follower accepts a leader after its `Welcome`. This prevents a leader with less data from
@@ -25,6 +27,8 @@ public final class LeaderCheck {
     public static final String CIRCLE =
             "it is a replica of this node, so neither of the two has a master. Send REPLICAOF NO ONE to the one that should be the master";
 
+    private static final int CHAIN_LENGTH_MAX = 256;
+
     private final NodeIdentity identity;
     private final Journal journal;
     private final LongSupplier keys;
@@ -36,6 +40,19 @@ public final class LeaderCheck {
         this.journal = journal;
         this.keys = keys;
         this.isInCluster = isInCluster;
+    }
+
+    /// Whether the names and numbers of a leader are safe to keep and to write to the files.
+    static boolean isWellFormed(Welcome welcome) {
+        return Ids.isValid(welcome.getLeaderId())
+                && Ids.isValid(welcome.getShardId())
+                && welcome.getUpstreamCount() <= CHAIN_LENGTH_MAX
+                && welcome.getUpstreamList().stream().allMatch(Ids::isValid)
+                && LongStream.of(welcome.getEpoch(), welcome.getStartOffset(), welcome.getCommonOffset())
+                        .allMatch(number -> number >= 0 && number <= EpochTable.NUMBER_MAX)
+                && welcome.getHistoryList().stream()
+                        .allMatch(start -> EpochTable.isStorable(start.getEpoch(), start.getCoordinator())
+                                && (!welcome.getFull() || start.getOffset() <= welcome.getStartOffset()));
     }
 
     /// Accepts a leader and its epoch, or refuses it.

@@ -20,6 +20,7 @@ import io.redpoll.node.store.KeyChangeListener;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -45,6 +46,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
     private static final int PARSED_BYTES_MAX = 256 << 10;
 
+    /// The heap of a library's text besides its bytes.
+    private static final int LIBRARY_BYTES = 64;
+
     private final @Nullable Consumer<String> failed;
     private final Clock clock;
     private final CommandFinder finder;
@@ -56,7 +60,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final HeldSlots held;
     private final Call call;
     private final Session session;
-    private final RespReader reader = new RespReader(RespLimits.INTERNAL);
+    private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final Requests requests = new Requests();
     private final KeyPositions positions = new KeyPositions();
     private final Slice name = new Slice();
@@ -64,6 +68,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final List<byte[]> libraries = new ArrayList<>();
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript script;
+    private long libraryBytes;
 
     /// Creates an applier for journal records that this version wrote, in which every command succeeds.
     ///
@@ -153,22 +158,42 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// @return the number of bytes consumed. The caller passes the remaining bytes again, together with the next
     ///     part.
     public int applyComplete(long address, int length) {
+        int done = 0;
+        do {
+            done += applyNext(address + done, length - done);
+        } while (requests.count() > 0);
+        return done;
+    }
+
+    /// Parses only one command, because each parsed argument takes heap memory.
+    private int applyNext(long address, int length) {
         requests.clear();
-        long end = reader.read(address, address + length, requests, Integer.MAX_VALUE);
+        long end = reader.read(address, address + length, requests, 1);
         var error = reader.error();
         if (error != null) {
             throw new IllegalStateException("the snapshot has data that is not a command: " + error);
         }
-        for (int i = 0; i < requests.count(); i++) {
-            var command = find(i);
-            call.begin(session, command, requests, i);
+        if (requests.count() > 0) {
+            var command = find(0);
+            if (!command.isJournalled()) {
+                throw new IllegalStateException("the snapshot holds '" + command.name + "', which is not a write");
+            }
+            call.begin(session, command, requests, 0);
             if (!isServed && command.name.equals("function|load")) {
-                libraries.add(call.at(call.count() - 1).toBytes(Integer.MAX_VALUE));
+                keepLibrary(call.at(call.count() - 1));
             } else {
                 runAlone(command);
             }
         }
         return (int) (end - address);
+    }
+
+    private void keepLibrary(Slice text) {
+        libraryBytes += (long) LIBRARY_BYTES + text.length();
+        if (libraryBytes > HeapBudget.COMMANDS.bytesMax() / 2) {
+            throw new IllegalStateException("the libraries of functions are too large for the heap");
+        }
+        libraries.add(text.toBytes(Integer.MAX_VALUE));
     }
 
     /// The source code of the function libraries that were in the applied data.

@@ -2,13 +2,16 @@ package io.redpoll.node.dispatch;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Caller;
+import io.redpoll.node.command.Command;
 import io.redpoll.node.command.DiscardingConnection;
+import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Session;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
@@ -24,11 +27,15 @@ public final class MasterStreamApplier implements AutoCloseable {
     private static final int NAME_BYTES_MAX = 64;
     private static final int ERROR_BYTES_MAX = 512;
 
+    /// What masters send besides writes, scripts and messages.
+    private static final Set<String> OTHER_COMMANDS =
+            Set.of("ping", "replconf", "multi", "exec", "script|load", "script|flush");
+
     private final Dispatcher dispatcher;
     private final int databases;
     private final BiConsumer<String, String> failed;
     private final Session session;
-    private final RespReader reader = new RespReader(RespLimits.INTERNAL);
+    private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final RespReader rest = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
     private final Slice word = new Slice();
@@ -51,7 +58,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// @param database the database that the last SELECT chose
     public void begin(int database) {
         dispatcher.closed(session);
-        reader.forget();
+        reader.reset();
         openBytes = 0;
         session.db(database);
     }
@@ -79,6 +86,7 @@ public final class MasterStreamApplier implements AutoCloseable {
             throw new IllegalStateException("it sent data that is not a command: " + reader.error());
         }
         requireDatabases();
+        requireReplicated();
         long done = address;
         while (requests.count() > 0) {
             int count = dispatcher.run(session, requests);
@@ -110,6 +118,20 @@ public final class MasterStreamApplier implements AutoCloseable {
                     throw new IllegalStateException("it uses database %s, and there are %d here (databases)"
                             .formatted(word.begin(20), databases));
                 }
+            }
+        }
+    }
+
+    /// Refuses commands that no master sends. They could change the protocol, or make replies of any size.
+    private void requireReplicated() {
+        for (int i = 0; i < requests.count(); i++) {
+            var command = dispatcher.commandOf(session, requests, i);
+            boolean isUnknown = command == Command.UNKNOWN || command.hasSubcommands(); // it fails, and is skipped
+            if (!command.isJournalled()
+                    && !command.has(Flag.MAY_REPLICATE)
+                    && !OTHER_COMMANDS.contains(command.name)
+                    && !isUnknown) {
+                throw new IllegalStateException("it sent '" + command.name + "', which is not a write");
             }
         }
     }

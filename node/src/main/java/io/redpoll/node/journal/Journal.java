@@ -43,7 +43,6 @@ public final class Journal implements AutoCloseable {
     /// The size of a chunk; a larger record gets a chunk of its own.
     static final int CHUNK_BYTES = 1 << 20;
 
-    private static final int COORDINATOR_BYTES_MAX = 128;
     private static final int SPARES_MAX = 4;
     private static final int FRAMES_COPIED_AT_ONCE_BYTES = 64 << 10;
     private static final VarHandle SLEEPERS;
@@ -273,18 +272,30 @@ public final class Journal implements AutoCloseable {
         return isCopy;
     }
 
-    private static void requireFrames(long address, long length) {
+    /// Checks the structure of frames from a peer, so that they can be read safely.
+    ///
+    /// @throws IllegalArgumentException if the bytes are not whole frames
+    public static void requireFrames(long address, long length) {
         long at = 0;
         while (at < length) {
             int payload = length - at < Frame.HEADER_BYTES ? 0 : Frame.length(address + at);
             if (payload <= 0 || payload > length - at || Frame.sizeOf(payload) > length - at) {
                 throw new IllegalArgumentException("no complete frame at byte %d of %d".formatted(at, length));
             }
-            if ((Frame.flags(address + at) & Frame.EPOCH) != 0 && payload < Long.BYTES) {
+            if ((Frame.flags(address + at) & Frame.EPOCH) != 0 && !hasStorableEpoch(address + at)) {
                 throw new IllegalArgumentException("no epoch in the frame at byte %d".formatted(at));
             }
             at += Frame.sizeOf(payload);
         }
+    }
+
+    private static boolean hasStorableEpoch(long frame) {
+        int nameBytes = Frame.length(frame) - Long.BYTES;
+        if (nameBytes < 0 || nameBytes > EpochTable.COORDINATOR_BYTES_MAX) {
+            return false;
+        }
+        var start = epochOf(frame, 0);
+        return EpochTable.isStorable(start.epoch(), start.coordinator());
     }
 
     private void appendGroup(long address, int group) {
@@ -406,7 +417,7 @@ public final class Journal implements AutoCloseable {
     /// @return the position after the record
     public long begin(long epoch, String coordinator) {
         var name = coordinator.getBytes(StandardCharsets.UTF_8);
-        if (name.length > COORDINATOR_BYTES_MAX) {
+        if (name.length > EpochTable.COORDINATOR_BYTES_MAX) {
             throw new IllegalArgumentException("a coordinator's name of %d bytes".formatted(name.length));
         }
         if (!epochs.follows(epoch, coordinator)) {

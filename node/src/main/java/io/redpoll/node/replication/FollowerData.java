@@ -6,6 +6,7 @@ import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
+import io.redpoll.node.journal.Journal;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Publication;
@@ -24,6 +25,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
     private final Consumer<Publication> onPublished;
     private final ReassemblyBuffer buffer = new ReassemblyBuffer();
     private final MemoryThrottle throttle;
+    private final RecordCheck records;
     private @Nullable Applier applier;
     private volatile boolean isCancelled;
 
@@ -32,6 +34,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
+        this.records = new RecordCheck(data.dispatch().table(), data.keyspace().databases());
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 
@@ -99,6 +102,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
             throttle.await(frames.getBytes().size());
             return;
         }
+        check(buffer.address(), buffer.size());
         throttle.await(2L * buffer.size()); // for the journal and for the data
         data.cuts().beginApplying();
         try {
@@ -108,6 +112,21 @@ final class FollowerData implements Follower.Node, AutoCloseable {
             data.cuts().endApplying();
         }
         buffer.clear();
+    }
+
+    /// Keeps records out of the journal with which the append-only file could not be loaded.
+    private void check(long address, int length) {
+        Journal.requireFrames(address, length);
+        try {
+            for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
+                if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
+                    records.check(frame);
+                }
+            }
+        } catch (IllegalStateException e) {
+            data.recovery().writeIsMissing();
+            throw e;
+        }
     }
 
     private void apply(long address, int length) {

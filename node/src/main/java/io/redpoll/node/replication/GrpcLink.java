@@ -2,7 +2,8 @@ package io.redpoll.node.replication;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.StreamObserver;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientResponseObserver;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.redpoll.node.bus.Publications;
@@ -215,7 +216,10 @@ final class GrpcLink implements MasterLink, Follower.Transport {
         private final Leader leader;
         private final List<ManagedChannel> channels = new ArrayList<>();
         private @Nullable FollowerMessage hello;
-        private @Nullable StreamObserver<FollowerMessage> up;
+        private @Nullable ClientCallStreamObserver<FollowerMessage> up;
+
+        /// The newest acknowledgement, while the leader does not read. It makes the earlier ones needless.
+        private @Nullable FollowerMessage unsentAck;
 
         Connections(Leader leader) {
             this.leader = leader;
@@ -223,13 +227,22 @@ final class GrpcLink implements MasterLink, Follower.Transport {
 
         void send(FollowerMessage message) {
             if (up != null) {
-                up.onNext(message);
+                unsentAck = message;
+                sendAck();
             } else if (message.hasHello()) {
                 hello = message;
                 var request =
                         StandbyRequest.newBuilder().setNodeId(message.getHello().getNodeId());
                 open(peers.to(leader.host(), leader.port()))
                         .standby(request.build(), new Receiver<>(_ -> standbyHeartbeat()));
+            }
+        }
+
+        private void sendAck() {
+            var ack = unsentAck;
+            if (ack != null && up != null && up.isReady()) {
+                unsentAck = null;
+                up.onNext(ack);
             }
         }
 
@@ -252,7 +265,7 @@ final class GrpcLink implements MasterLink, Follower.Transport {
         }
 
         private void openStream(NettyChannelBuilder builder) {
-            up = open(builder).stream(new Receiver<>(follower::received));
+            up = (ClientCallStreamObserver<FollowerMessage>) open(builder).stream(new Receiver<>(follower::received));
             up.onNext(Objects.requireNonNull(hello));
         }
 
@@ -274,11 +287,16 @@ final class GrpcLink implements MasterLink, Follower.Transport {
         }
 
         /// Passes on the messages of a call, until there is a newer attempt.
-        private final class Receiver<M> implements StreamObserver<M> {
+        private final class Receiver<M> implements ClientResponseObserver<Object, M> {
             private final Consumer<M> onMessage;
 
             Receiver(Consumer<M> onMessage) {
                 this.onMessage = onMessage;
+            }
+
+            @Override
+            public void beforeStart(ClientCallStreamObserver<Object> call) {
+                call.setOnReadyHandler(Connections.this::sendAck);
             }
 
             private boolean isCurrent() {

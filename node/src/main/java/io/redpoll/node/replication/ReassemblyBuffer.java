@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.ByteBuffer;
 
 /// Collects bytes that arrive in parts into one contiguous block outside the heap. Used by one thread.
@@ -12,7 +13,9 @@ import java.nio.ByteBuffer;
 /// after use.
 final class ReassemblyBuffer implements AutoCloseable {
     /// Somewhat more than the size of the largest record, or of the largest command of a snapshot.
-    private static final int BYTES_MAX = Integer.MAX_VALUE - 8;
+    /// Under a memory limit, there must also be room for its copies in the journal and in the data.
+    private static final long BYTES_MAX = Math.min(
+            Integer.MAX_VALUE - 8, MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 3);
 
     private static final int KEPT_BYTES = 1 << 20;
 

@@ -12,6 +12,8 @@ import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// How a node runs the commands of a Redis server's replication stream.
 class RedisStreamTest {
@@ -122,5 +124,13 @@ class RedisStreamTest {
         link.send(command("SELECT 99") + command("INCR key"));
         assertEquals("?", master.nextLink().id());
         assertEquals("$1", ours.ask("GET key"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"*x\r\n", "HELLO 3\r\n"})
+    void replicationStartsAgainAfterNonsense(String nonsense) throws IOException {
+        master.nextLink().sendEmptyFile().send(nonsense);
+        master.nextLink().sendEmptyFile().send(command("INCR key"));
+        awaitReply("$1", "GET key");
     }
 }

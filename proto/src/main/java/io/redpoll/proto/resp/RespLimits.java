@@ -1,6 +1,7 @@
 package io.redpoll.proto.resp;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
 
 /// The limits for the requests of a client.
 ///
@@ -26,6 +27,13 @@ public record RespLimits(int arguments, long argumentBytes, int inlineBytes, boo
     /// unlimited, because a command may write a large result to the journal as one request.
     public static final RespLimits INTERNAL =
             new RespLimits(Integer.MAX_VALUE, Slice.VALUE_BYTES_MAX, Integer.MAX_VALUE, true);
+
+    /// For the stream of a master. It allows half as many arguments again as a client may use with the same heap.
+    public static final RespLimits MASTER = new RespLimits(
+            Math.clamp(HeapBudget.COMMANDS.bytesMax() / 42, 1, Integer.MAX_VALUE),
+            Slice.VALUE_BYTES_MAX,
+            INLINE_BYTES,
+            true);
 
     /// For a client that has authenticated.
     ///

@@ -64,6 +64,12 @@ public final class RespReader {
         }
     }
 
+    /// Like [#forget()], and also forgets an error. For a reader that continues with other data.
+    public void reset() {
+        forget();
+        error = null;
+    }
+
     /// Heap memory that is held for a request with many arguments until it has run; 0 for other requests.
     public long heldBytes() {
         return keptLength.length <= KEPT_MAX ? 0 : HELD_BYTES_PER_ARGUMENT * keptLength.length;

@@ -1,0 +1,158 @@
+package io.redpoll.node.replication;
+
+import static io.redpoll.node.replication.FakeLeader.command;
+import static io.redpoll.node.replication.FakeLeader.frame;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.redpoll.node.Node;
+import io.redpoll.node.TestServers;
+import io.redpoll.node.journal.Disk;
+import io.redpoll.node.journal.Frame;
+import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.proto.rpc.EpochStart;
+import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.Welcome;
+import io.redpoll.testing.Await;
+import io.redpoll.testing.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// A replica hangs up on a master that sends nonsense, and can still start from its files.
+class HostileMasterTest {
+    private static final long START = 1000;
+
+    @TempDir
+    Path directory;
+
+    private final List<IOException> fatalErrors = new CopyOnWriteArrayList<>();
+
+    private Node start() throws IOException {
+        return TestServers.start(
+                Disk.system(), directory, fatalErrors::add, "--appendonly", "yes", "--maxmemory", "100mb");
+    }
+
+    private static FakeLeader.Stream follow(FakeLeader master, RespClient client) throws Exception {
+        client.ask("REPLICAOF 127.0.0.1 " + master.port);
+        var stream = master.next();
+        stream.welcome();
+        stream.snapshot(command("SET", "k", "v"), false, true);
+        Await.info(client, "replication", "durable_offset:" + START);
+        return stream;
+    }
+
+    private void assertRestarts() throws IOException {
+        assertEquals(List.of(), fatalErrors);
+        try (var node = start();
+                var client = new RespClient(node.port())) {
+            assertEquals("$v", client.ask("GET k"));
+        }
+    }
+
+    static List<ByteString> badRecords() {
+        var set = command("SET", "k", "other");
+        return List.of(
+                frame("SET k inline\r\n"),
+                frame(command("UNKNOWN")),
+                frame(command("WATCH", "k")),
+                frame(set + set),
+                withByte(frame(set), 6, 200),
+                withByte(frame("\7\1\0\0\0\0\0\0" + "x".repeat(2000)), 7, Frame.EPOCH));
+    }
+
+    private static ByteString withByte(ByteString frame, int index, int value) {
+        var bytes = frame.toByteArray();
+        bytes[index] = (byte) value;
+        return ByteString.copyFrom(bytes);
+    }
+
+    @ParameterizedTest
+    @MethodSource("badRecords")
+    void badRecordDoesNotEnterTheFile(ByteString record) throws Exception {
+        try (var master = new FakeLeader();
+                var node = start();
+                var client = new RespClient(node.port())) {
+            follow(master, client).frames(START, record, false);
+            Await.until(
+                    "it is handled",
+                    () -> client.info("master_repl_offset") > START
+                            || client.ask("INFO replication").contains("link_status:down"));
+        }
+        assertRestarts();
+    }
+
+    @Test
+    void blockingCommandDoesNotWait() throws Exception {
+        try (var master = new FakeLeader();
+                var node = start();
+                var client = new RespClient(node.port())) {
+            follow(master, client).frames(START, frame(command("BLPOP", "list", "0")), false);
+            Await.until("it is appended", () -> client.info("master_repl_offset") > START);
+        }
+        assertRestarts();
+    }
+
+    @Test
+    void invalidSnapshotAfterDeletionRestoresTheData() throws Exception {
+        try (var master = new FakeLeader();
+                var node = start();
+                var client = new RespClient(node.port())) {
+            client.ask("SET k v");
+            client.ask("REPLICAOF 127.0.0.1 " + master.port);
+            var stream = master.next();
+            send(stream, Welcome.newBuilder().setFull(true).setMemoryBytes(1L << 40));
+            stream.snapshot(command("SET", "new", "v") + command("UNKNOWN"), false, true);
+            master.next();
+            assertEquals("[$v, $nil]", client.ask("MGET k new"));
+        }
+        assertRestarts();
+    }
+
+    static List<List<Welcome.Builder>> badGreetings() {
+        var longName = EpochStart.newBuilder().setEpoch(1).setCoordinator("x".repeat(2000));
+        return List.of(
+                List.of(Welcome.newBuilder().setStartOffset(-8)),
+                List.of(Welcome.newBuilder().addHistory(longName)),
+                List.of(Welcome.newBuilder(), Welcome.newBuilder()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("badGreetings")
+    void badGreetingIsRefused(List<Welcome.Builder> greetings) throws Exception {
+        try (var master = new FakeLeader();
+                var node = start();
+                var client = new RespClient(node.port())) {
+            client.ask("REPLICAOF 127.0.0.1 " + master.port);
+            var stream = master.next();
+            greetings.forEach(welcome -> send(stream, welcome.setFull(true)));
+            Await.info(client, "replication", "invalid greeting");
+        }
+    }
+
+    private static void send(FakeLeader.Stream stream, Welcome.Builder welcome) {
+        stream.down().onNext(LeaderMessage.newBuilder().setWelcome(welcome).build());
+    }
+
+    @Test
+    void messagesDoNotFillASmallHeap() throws Exception {
+        try (var master = new FakeLeader();
+                var node = NodeProcess.limitedTo(256, directory, "--replicaof", "127.0.0.1 " + master.port);
+                var client = new RespClient(node.port)) {
+            var empty = Collections.nCopies(3_000_000, EpochStart.getDefaultInstance());
+            send(master.next(), Welcome.newBuilder().addAllHistory(empty));
+            Await.info(client, "replication", "too large for the heap");
+
+            var stream = master.next();
+            stream.welcome();
+            stream.snapshot("*100000000\r\n", true, false);
+            Await.until("the command is refused", () -> node.log().contains("invalid multibulk length"));
+        }
+    }
+}
