@@ -405,6 +405,7 @@ public final class Node implements AutoCloseable {
         if (control != null) {
             accounts.joinCluster(userChanges, control.kept().getUsers(), stateDirectory.path(), dispatch.table());
             periodicTasks.add(() -> userChanges.publishEdits(dispatch.table()));
+            control.checkUsers(next -> userChanges.canLoad(next, dispatch.table()));
             control.onMap(map -> userChanges.take(map.map().getUsers(), dispatch.table()));
         }
 

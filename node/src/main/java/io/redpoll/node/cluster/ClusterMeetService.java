@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
@@ -97,10 +98,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     String meet(HostAndPort other) throws InterruptedException {
         var channel = peers.to(other.host(), other.port()).build();
         try {
-            var status = ShardGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
-                    .status(StatusRequest.newBuilder().setWithMap(true).build());
-            if (status.getNodeId().equals(state.slots().self())) {
+            var status = ask(channel);
+            if (status.nodeId().equals(state.slots().self())) {
                 return null;
             }
             control.located(NodeAnnouncement.addressTowards(other));
@@ -112,11 +111,25 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         }
     }
 
-    private @Nullable String invite(ManagedChannel channel, StatusReply other) {
-        if (isInCluster(other)) {
-            return state.slots().node(other.getNodeId()) != null
+    /// The facts about the other node. Its map is not kept, because many commands may wait for that node.
+    private record OtherNode(String nodeId, boolean isInCluster, boolean hasOtherSentinels) {}
+
+    private OtherNode ask(ManagedChannel channel) throws IOException {
+        var status = ShardGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                .status(StatusRequest.newBuilder().setWithMap(true).build());
+        if (!Ids.isValid(status.getNodeId())) {
+            throw new IOException("its ID is invalid");
+        }
+        return new OtherNode(
+                status.getNodeId(), isInCluster(status), control.hasSentinelsOfAnotherCluster(status.getMap()));
+    }
+
+    private @Nullable String invite(ManagedChannel channel, OtherNode other) {
+        if (other.isInCluster()) {
+            return state.slots().node(other.nodeId()) != null
                     ? null
-                    : "node " + other.getNodeId() + " belongs to another cluster";
+                    : "node " + other.nodeId() + " belongs to another cluster";
         }
         var self = control.self();
         var reply = JoiningGrpc.newBlockingStub(channel)
@@ -134,8 +147,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                         .anyMatch(node -> node.getId().equals(other.getNodeId()));
     }
 
-    private @Nullable String join(ManagedChannel channel, StatusReply other, String host) {
-        if (isInCluster(other) && control.hasSentinelsOfAnotherCluster(other.getMap())) {
+    private @Nullable String join(ManagedChannel channel, OtherNode other, String host) {
+        if (other.isInCluster() && other.hasOtherSentinels()) {
             return "cluster-sentinels names the sentinels of another cluster: change it, and restart this node";
         }
         var reply = JoiningGrpc.newBlockingStub(channel)

@@ -4,9 +4,11 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.ControlGrpc;
 import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.HandOverRequest;
@@ -23,12 +25,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -63,6 +68,14 @@ public final class ControlLink implements AutoCloseable {
     private volatile @Nullable HostAndPort embedded;
 
     private volatile boolean closed;
+    private volatile Predicate<ClusterUsers> canLoad = _ -> true;
+    private ClusterUsers loadableUsers = ClusterUsers.getDefaultInstance();
+    private String lastRefusal = "";
+
+    /// The task with the newest map whose caller has stopped waiting. No request is charged for that map any more.
+    private @Nullable Overdue overdue;
+
+    private record Overdue(long version, Future<?> task) {}
 
     /// @param self this node, as it announces itself
     /// @param sentinels the addresses from `cluster-sentinels`
@@ -95,6 +108,11 @@ public final class ControlLink implements AutoCloseable {
         listeners.add(listener);
     }
 
+    /// Sets the test of whether this node could start with the users of a map.
+    public void checkUsers(Predicate<ClusterUsers> test) {
+        canLoad = test;
+    }
+
     /// The map that is saved on disk; an empty one if there is none.
     public ClusterMap kept() throws IOException {
         return file.read();
@@ -124,7 +142,7 @@ public final class ControlLink implements AutoCloseable {
     /// their containers are down, the node keeps the address that it had before.
     private void locate(ClusterMap kept) {
         for (var node : kept.getNodesList()) {
-            if (!node.getId().equals(self.getId())) {
+            if (!node.getId().equals(self.getId()) && HostAndPort.isValid(node.getHost(), node.getPort())) {
                 try {
                     located(NodeAnnouncement.addressTowards(new HostAndPort(node.getHost(), node.getPort())));
                     return;
@@ -141,7 +159,7 @@ public final class ControlLink implements AutoCloseable {
 
     /// Sets the host at which other nodes reach this node. Changes nothing if the configuration sets it.
     synchronized void located(String host) {
-        if (self.getHost().isEmpty()) {
+        if (self.getHost().isEmpty() && HostAndPort.isValid(host, 0)) {
             self = self.toBuilder().setHost(host).build();
         }
     }
@@ -200,11 +218,11 @@ public final class ControlLink implements AutoCloseable {
     }
 
     private void take(ClusterMap map) {
-        if (map.getVersion() <= state.slots().version()) {
+        if (map.getVersion() <= state.slots().version() || !isUsable(map)) {
             return;
         }
         try {
-            file.write(map);
+            save(map);
         } catch (IOException e) {
             // The new map is used anyway: with the old one, this node would serve slots that belong to other
             // shards by now.
@@ -224,6 +242,30 @@ public final class ControlLink implements AutoCloseable {
             }
         }
         streams.connectIfNeeded();
+    }
+
+    private boolean isUsable(ClusterMap map) {
+        try {
+            MapCheck.check(map);
+            lastRefusal = "";
+            return true;
+        } catch (IllegalArgumentException e) {
+            if (!ErrorText.of(e).equals(lastRefusal)) {
+                lastRefusal = ErrorText.of(e);
+                LOG.warning("Cannot use cluster map version " + map.getVersion() + ": " + lastRefusal);
+            }
+            return false;
+        }
+    }
+
+    /// If the new users cannot be loaded, the file keeps the former ones, as the running node does.
+    private void save(ClusterMap map) throws IOException {
+        if (map.getUsers().equals(loadableUsers) || canLoad.test(map.getUsers())) {
+            loadableUsers = map.getUsers();
+            file.write(map);
+        } else {
+            file.write(map.toBuilder().setUsers(file.read().getUsers()).build());
+        }
     }
 
     /// Whether the map has another entry for this process than it announces. Of two sentinels, the slower one may
@@ -301,12 +343,27 @@ public final class ControlLink implements AutoCloseable {
                 && map.getNodesList().stream().allMatch(node -> slots.node(node.getId()) == null);
     }
 
+    private synchronized void keepNewest(Overdue next) {
+        var former = overdue;
+        if (former != null && !former.task().isDone() && former.version() >= next.version()) {
+            next.task().cancel(false);
+            return;
+        }
+        if (former != null) {
+            former.task().cancel(false);
+        }
+        overdue = next;
+    }
+
     private void runNow(ClusterMap map, Runnable task) {
+        var pending = new FutureTask<>(task, true);
         try {
-            executor.submit(task).get(TAKE_SECONDS, TimeUnit.SECONDS);
+            executor.execute(pending);
+            pending.get(TAKE_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException slow) {
+            keepNewest(new Overdue(map.getVersion(), pending));
             LOG.log(
                     Level.WARNING,
                     "Cluster map version {0} is still being applied after {1} s: this node uses version {2}"

@@ -24,6 +24,8 @@ final class Departures {
     /// As in Redis, which bans a node for this long after CLUSTER FORGET.
     private static final long NODE_NS = TimeUnit.SECONDS.toNanos(60);
 
+    private static final int NODES_MAX = 1024;
+
     /// For each slot, when it moved away; 0 if it has not.
     private volatile @Nullable AtomicLongArray slotLeftAtNs;
 
@@ -39,6 +41,7 @@ final class Departures {
         before.nodes().stream()
                 .map(NodeEntry::getId)
                 .filter(id -> now.node(id) == null)
+                .limit(NODES_MAX - (long) nodeLeftAtNs.size())
                 .forEach(id -> nodeLeftAtNs.put(id, System.nanoTime()));
     }
 

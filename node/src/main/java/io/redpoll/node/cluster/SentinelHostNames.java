@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -34,6 +35,9 @@ final class SentinelHostNames {
 
     /// The addresses that were last looked up in DNS.
     private final AtomicReference<Set<String>> asked = new AtomicReference<>(Set.of());
+
+    /// Whether a thread waits for its turn to look up addresses.
+    private final AtomicBoolean isQueued = new AtomicBoolean();
 
     SentinelHostNames(Path directory) {
         file = directory.resolve(FILE);
@@ -55,14 +59,15 @@ final class SentinelHostNames {
                 .map(SentinelEntry::getHost)
                 .filter(host -> NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host))
                 .collect(Collectors.toSet());
-        if (!addresses.isEmpty() && !addresses.equals(asked.getAndSet(addresses))) {
-            Thread.ofVirtual().name("machine names").start(() -> learn(List.copyOf(addresses)));
+        if (!addresses.isEmpty() && !addresses.equals(asked.getAndSet(addresses)) && !isQueued.getAndSet(true)) {
+            Thread.ofVirtual().name("machine names").start(this::lookUp);
         }
     }
 
-    private synchronized void learn(List<String> addresses) {
+    private synchronized void lookUp() {
+        isQueued.set(false);
         var names = new TreeMap<String, String>();
-        for (var address : addresses) {
+        for (var address : asked.get()) {
             var name = name(address);
             if (!name.equals(address)) {
                 names.put(address, name);

@@ -8,6 +8,7 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.netty.channel.ChannelOption;
 import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.cluster.MapChanges;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.Announcement;
@@ -21,12 +22,14 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -53,6 +56,9 @@ public final class SentinelStreams implements AutoCloseable {
 
     private static final int CONNECT_MS_MAX = 1_000;
     private static final long KEEP_ALIVE_SECONDS = 10;
+
+    /// Each stream keeps a map, and maps can name ever new addresses.
+    private static final int STREAMS_MAX = 7;
 
     /// The node that the streams belong to.
     public interface Owner {
@@ -180,6 +186,13 @@ public final class SentinelStreams implements AutoCloseable {
     }
 
     private void open(HostAndPort address) {
+        if (streams.size() >= STREAMS_MAX) {
+            streams.stream()
+                    .filter(stream -> !stream.isUsable())
+                    .findFirst()
+                    .orElse(streams.getLast())
+                    .retire();
+        }
         var channel = channels.apply(address)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
@@ -336,6 +349,9 @@ public final class SentinelStreams implements AutoCloseable {
         /// The map to which the next change applies. Used only by the callbacks.
         private ClusterMap map;
 
+        /// The map that waits for the thread. A newer one replaces it.
+        private final AtomicReference<@Nullable ClusterMap> pending = new AtomicReference<>();
+
         /// The time of the last update, or of the start.
         volatile long heardAtNs = clock.nowNs();
 
@@ -387,14 +403,20 @@ public final class SentinelStreams implements AutoCloseable {
                 map = MapChanges.apply(map, update.getChange());
             }
             if (isFirst) {
-                sentinelId = update.getSentinelId();
+                sentinelId = Ids.isValid(update.getSentinelId()) ? update.getSentinelId() : "";
             }
             heardAtNs = clock.nowNs();
             hasLeader = update.getHasLeader();
             hasAnswered = true;
             if (isFirst || update.hasMap() || update.hasChange()) {
-                var next = map;
-                onThread(() -> received(this, next, isFirst));
+                enqueue(map, isFirst);
+            }
+        }
+
+        private void enqueue(ClusterMap next, boolean isFirst) {
+            MapCheck.check(next);
+            if (pending.getAndSet(next) == null) {
+                onThread(() -> received(this, Objects.requireNonNull(pending.getAndSet(null)), isFirst));
             }
         }
 

@@ -309,7 +309,18 @@ public final class UserChanges {
         }
     }
 
+    /// Whether the rules of the cluster's users are valid here, and fit into the heap.
+    public boolean canLoad(ClusterUsers next, CommandTable table) {
+        try {
+            users.requireLoadable(next.getUsersList(), table);
+            return true;
+        } catch (CommandException invalid) {
+            return false;
+        }
+    }
+
     private void apply(ClusterUsers next, CommandTable table) {
+        users.requireLoadable(next.getUsersList(), table);
         var record = configured;
         var lines = record == null ? next.getUsersList() : record.withEdits(next.getUsersList());
         replaceAll(lines.stream().map(line -> List.of(line.split(" "))).toList(), table, null);

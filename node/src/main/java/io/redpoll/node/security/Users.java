@@ -10,6 +10,7 @@ import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -308,6 +309,24 @@ public final class Users {
         updateCharge();
         onChange.run();
         return changed;
+    }
+
+    /// Checks users from a peer. They may take three times the share, because other nodes may have a larger heap.
+    ///
+    /// @throws CommandException if they are invalid or too large
+    void requireLoadable(List<String> lines, CommandTable table) {
+        long roomBytes = 3 * HeapBudget.USERS.bytesMax();
+        var names = new HashSet<String>();
+        for (var line : lines) {
+            requireRoom(WORD_BYTES * line.chars().filter(next -> next == ' ').count(), roomBytes);
+            var words = List.of(line.split(" "));
+            if (words.isEmpty() || !names.add(words.getFirst())) {
+                throw CommandException.error("A user has no name of its own");
+            }
+            roomBytes -= AclUser.ownBytes(words.getFirst());
+            roomBytes -= with(words.subList(1, words.size()), initial(), table, roomBytes)
+                    .bytes();
+        }
     }
 
     Map<String, Account> accounts(List<List<String>> lines, CommandTable table) {

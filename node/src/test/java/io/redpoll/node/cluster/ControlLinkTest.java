@@ -3,15 +3,23 @@ package io.redpoll.node.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.Node;
+import io.redpoll.node.TestPeer;
+import io.redpoll.node.TestServers;
 import io.redpoll.node.bus.FakeControl;
 import io.redpoll.node.config.HostAndPort;
+import io.redpoll.node.journal.Disk;
+import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.HandOverRequest;
+import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
+import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
@@ -101,6 +109,40 @@ class ControlLinkTest {
             sentinel.send(ClusterMap.newBuilder().setVersion(1).build());
             Await.until("it uses the new map", () -> state.slots().version() == 1);
             assertEquals(List.of(), sentinel.offered());
+        }
+    }
+
+    @Test
+    void invalidMapsDoNotPreventARestart() throws IOException {
+        try (var node = startNode();
+                var peer = new TestPeer(node.port())) {
+            var map = ClusterMap.newBuilder()
+                    .setVersion(1)
+                    .addNodes(NodeEntry.newBuilder().setId(OTHER))
+                    .setUsers(ClusterUsers.newBuilder().setVersion(1).addUsers("default nonsense"));
+            var _ = peer.shard().lead(LeadRequest.newBuilder().setMap(map).build());
+            map.setVersion(2).addShards(ShardEntry.newBuilder().addSlots(SlotRanges.range(0, 20_000)));
+            var _ = peer.shard().lead(LeadRequest.newBuilder().setMap(map).build());
+        }
+        startNode().close();
+    }
+
+    private Node startNode() throws IOException {
+        return TestServers.start(Disk.system(), directory, _ -> {}, "--cluster-enabled", "yes");
+    }
+
+    @Test
+    void mapWithARepeatedNodeIsNotUsed() {
+        var state = new ServingState(true, SELF);
+        var node = NodeEntry.newBuilder().setId(OTHER);
+        try (var executor = Executors.newSingleThreadScheduledExecutor();
+                var link = link(state, List.of(), executor)) {
+            link.takeNow(ClusterMap.newBuilder()
+                    .setVersion(1)
+                    .addNodes(node)
+                    .addNodes(node)
+                    .build());
+            assertEquals(0, state.slots().version());
         }
     }
 }

@@ -7,7 +7,7 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /// Estimates the heap that parsing a protobuf message takes. Two bytes on the wire can become an object of 100 bytes.
-final class ParsedSize {
+public final class ParsedSize {
     private static final int OBJECT_BYTES = 48;
     private static final int UNKNOWN_FIELD_BYTES = 512;
 
@@ -17,7 +17,7 @@ final class ParsedSize {
     ///
     /// @param type a type that does not contain itself, so that it bounds the recursion
     /// @throws IOException if the message is malformed
-    static long of(Descriptor type, CodedInputStream in) throws IOException {
+    public static long of(Descriptor type, CodedInputStream in) throws IOException {
         long bytes = OBJECT_BYTES + (long) Long.BYTES * type.toProto().getFieldCount();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             int wireType = WireFormat.getTagWireType(tag);
