@@ -34,7 +34,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
-        this.records = new RecordCheck(data.dispatch().table(), data.keyspace().databases());
+        this.records = new RecordCheck(data.dispatch().table());
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 

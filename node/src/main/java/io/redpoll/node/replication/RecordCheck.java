@@ -11,21 +11,21 @@ import io.redpoll.proto.resp.RespReader;
 /// Checks a record of the master before it enters the journal. The append-only file gets its bytes unchanged, and
 /// the node does not start if they are anything but known writes. Used by one thread.
 final class RecordCheck {
+    /// The highest that a file can select. A node with fewer `databases` still passes the record on.
+    private static final int DATABASE_MAX = 255;
+
     private final CommandFinder finder;
-    private final int databases;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final Requests requests = new Requests();
     private final Slice word = new Slice();
 
-    RecordCheck(CommandTable table, int databases) {
+    RecordCheck(CommandTable table) {
         this.finder = new CommandFinder(table, true);
-        this.databases = databases;
     }
 
     /// @param frame the address of a complete frame with commands
     /// @throws IllegalStateException if the record is refused
     void check(long frame) {
-        requireDatabase(Frame.db(frame));
         boolean isTransaction = (Frame.flags(frame) & Frame.TRANSACTION) != 0;
         long end = Frame.payload(frame) + Frame.length(frame);
         try {
@@ -53,21 +53,14 @@ final class RecordCheck {
                     "a record holds the unknown write '" + argument(0).begin(64) + "'");
         }
         if (!command.isWrite && command.name.equals("select")) {
-            if (!isTransaction || !argument(1).isLong()) {
+            long database = argument(1).isLong() ? argument(1).toLong() : -1;
+            if (!isTransaction || database < 0 || database > DATABASE_MAX) {
                 throw new IllegalStateException("a record holds an invalid SELECT");
             }
-            requireDatabase(argument(1).toLong());
         }
     }
 
     private Slice argument(int index) {
         return word.point(requests.address(0, index), requests.length(0, index));
-    }
-
-    private void requireDatabase(long database) {
-        if (database < 0 || database >= databases) {
-            throw new IllegalStateException(
-                    "it uses database %d, and there are %d here (databases)".formatted(database, databases));
-        }
     }
 }
