@@ -129,6 +129,16 @@ public final class HttpExchange {
         return lastWrite != null;
     }
 
+    /// Closes the socket at once, unless the operating system has taken the response. Called by any thread.
+    void abortIfUnsent() {
+        channel.eventLoop().execute(() -> {
+            var first = channel.pipeline().firstContext();
+            if (first != null && lastWrite != null && !lastWrite.isDone()) {
+                first.close();
+            }
+        });
+    }
+
     void closeWhenSent() {
         var write = lastWrite != null
                 ? lastWrite

@@ -6,9 +6,11 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
@@ -24,9 +26,12 @@ public final class HttpPort implements AutoCloseable {
     /// How many requests may wait for a page. The other connections stay available for health checks.
     private static final int PAGE_REQUESTS_MAX = 16;
 
+    private static final int UNREAD_BYTES_MAX = 4 << 20;
+
     private final Map<String, Consumer<HttpExchange>> paths = new ConcurrentSkipListMap<>();
     private final Semaphore pageRequests = new Semaphore(PAGE_REQUESTS_MAX);
     private final Object pageLock = new Object();
+    private final Queue<HttpExchange> latestPages = new ArrayDeque<>();
     private final HttpListener listener;
 
     /// Starts to listen. Until a path is [added][#add], it returns 404.
@@ -70,7 +75,9 @@ public final class HttpPort implements AutoCloseable {
                 answer(exchange, 401, new Page(TEXT, "a user and a password are needed\n"));
             } else if (pageRequests.tryAcquire()) {
                 try {
-                    answer(exchange, 200, create(pages, exchange.header("Accept")));
+                    var page = create(pages, exchange.header("Accept"));
+                    answer(exchange, 200, page);
+                    limitUnreadPages(exchange, page.text().length());
                 } finally {
                     pageRequests.release();
                 }
@@ -78,6 +85,15 @@ public final class HttpPort implements AutoCloseable {
                 answer(exchange, 503, new Page(TEXT, "too many requests at the same time\n"));
             }
         });
+    }
+
+    /// A page stays in the heap until its client has read it, so only the latest ones may wait for that.
+    private synchronized void limitUnreadPages(HttpExchange answered, int pageBytes) {
+        latestPages.add(answered);
+        int countMax = Math.clamp(UNREAD_BYTES_MAX / (pageBytes + 1), 2, PAGE_REQUESTS_MAX);
+        while (latestPages.size() > countMax) {
+            latestPages.remove().abortIfUnsent();
+        }
     }
 
     private Page create(Pages pages, @Nullable String accept) {
