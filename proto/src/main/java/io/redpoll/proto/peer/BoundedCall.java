@@ -40,6 +40,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// This much is part of the charge for the call, so that heartbeats and acknowledgements always fit.
     private static final int PREPAID_BYTES = 2 << 10;
 
+    /// From this size on, gRPC reports when it has sent a reply.
+    private static final int LARGE_REPLY_BYTES = 32 << 10;
+
     /// How long a request waits for others to release their memory.
     private static final int WAIT_MS_MAX = 1_000;
 
@@ -49,8 +52,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     private final PeerMemory.Usage usage = connection.usage();
     private final AtomicLong unsentBytes = new AtomicLong();
     private final MethodDescriptor<Q, R> method;
+    private final ServerCall<InputStream, R> call;
+    private final boolean isReplication;
     private final ServerCall.Listener<Q> service;
-    /// The size of a single reply, which waits in buffers until the call ends; negative after that.
+    /// The size of the large replies that wait in buffers; negative after the call.
     private final AtomicLong replyBytes = new AtomicLong();
 
     private long requestBytes;
@@ -59,15 +64,16 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     @SuppressWarnings("unchecked") // a ServerCall has no requests, only their type
     BoundedCall(ServerMethodDefinition<Q, R> definition, ServerCall<InputStream, R> call, Metadata headers) {
+        this.call = call;
         method = definition.getMethodDescriptor();
+        isReplication = method.getFullMethodName().equals("redpoll.shard.Replication/Stream");
         service = definition.getServerCallHandler().startCall(new Replies((ServerCall<Q, R>) call), headers);
     }
 
     @Override
     public void onMessage(InputStream encoded) {
         // gRPC keeps a single request until the call ends, and a master keeps the first message of a replica.
-        boolean isKept = method.getType().clientSendsOneMessage()
-                || (isFirst && method.getFullMethodName().equals("redpoll.shard.Replication/Stream"));
+        boolean isKept = method.getType().clientSendsOneMessage() || (isFirst && isReplication);
         isFirst = false;
         long before = requestBytes;
         try {
@@ -129,6 +135,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     @Override
     public void onReady() {
+        if (call.isReady() && replyBytes.get() > 0) {
+            usage.charge(0, -replyBytes.getAndSet(0));
+        }
         releaseUnsent();
         service.onReady();
     }
@@ -148,7 +157,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     private void releaseAll() {
         releaseDownTo(0);
         releaseUnsent();
-        usage.charge(0, -replyBytes.getAndSet(-1));
+        usage.charge(0, -replyBytes.getAndSet(Long.MIN_VALUE));
     }
 
     private void releaseUnsent() {
@@ -162,13 +171,13 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
         @Override
         public void sendMessage(R reply) {
-            if (method.getType().serverSendsOneMessage()
-                    && reply instanceof Message message
-                    && replyBytes.compareAndSet(0, message.getSerializedSize())) {
-                usage.charge(0, message.getSerializedSize());
-            }
-            if (usage.isClosed() && method.getType().serverSendsOneMessage()) {
-                return;
+            // The replication service limits its buffers itself.
+            int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
+            if (bytes >= LARGE_REPLY_BYTES && replyBytes.getAndAdd(bytes) >= 0) {
+                usage.charge(0, bytes);
+                if (usage.isClosed()) {
+                    return;
+                }
             }
             if (!isReady() && !isCancelled()) {
                 unsentBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);

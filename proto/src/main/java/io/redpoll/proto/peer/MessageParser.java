@@ -14,7 +14,7 @@ import java.util.Objects;
 final class MessageParser {
     @FunctionalInterface
     interface Charges {
-        /// @throws IOException if the memory is refused
+        /// Throws if the memory is refused.
         void charge(long bytes) throws IOException;
     }
 
