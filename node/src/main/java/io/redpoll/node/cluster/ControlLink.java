@@ -31,6 +31,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -60,6 +61,7 @@ public final class ControlLink implements AutoCloseable {
     private final SentinelHostNames names;
     private final ScheduledExecutorService executor;
     private final List<Consumer<SlotMap>> listeners = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean isAnnouncementQueued = new AtomicBoolean();
 
     /// How this node announces itself. The host is empty until another process has told this node its address.
     private volatile NodeEntry self;
@@ -167,7 +169,12 @@ public final class ControlLink implements AutoCloseable {
     /// Tells the sentinels what has changed about this node.
     public synchronized void announce(UnaryOperator<NodeEntry> change) {
         self = change.apply(self);
-        executor.execute(streams::announce);
+        if (!isAnnouncementQueued.getAndSet(true)) {
+            executor.execute(() -> {
+                isAnnouncementQueued.set(false);
+                streams.announce();
+            });
+        }
     }
 
     /// Whether the sentinels of this node's cluster are known.
@@ -201,7 +208,9 @@ public final class ControlLink implements AutoCloseable {
             all.add(own);
         }
         for (var sentinel : state.slots().map().getSentinelsList()) {
-            all.add(new HostAndPort(sentinel.getHost(), sentinel.getPort()));
+            if (HostAndPort.isValid(sentinel.getHost(), sentinel.getPort())) {
+                all.add(new HostAndPort(sentinel.getHost(), sentinel.getPort()));
+            }
         }
         return new ArrayList<>(all);
     }

@@ -1,6 +1,5 @@
 package io.redpoll.node.cluster;
 
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.cluster.SlotRanges;
@@ -27,11 +26,6 @@ final class MapCheck {
         var ids = new HashSet<String>();
         for (var node : map.getNodesList()) {
             require(Ids.isValid(node.getId()) && ids.add(node.getId()), "the ID of a node is invalid");
-        }
-        for (var sentinel : map.getSentinelsList()) {
-            require(
-                    HostAndPort.isValid(sentinel.getHost(), sentinel.getPort()),
-                    "the address of a sentinel is invalid");
         }
         for (var shard : map.getShardsList()) {
             require(Ids.isValid(shard.getId()) && Ids.isValid(shard.getMaster()), "a shard is invalid");

@@ -288,7 +288,10 @@ public final class SentinelStreams implements AutoCloseable {
 
     /// Tells the sentinels how the node announces itself now.
     void announce() {
-        streams.forEach(stream -> stream.send(Announcement.newBuilder().setNode(owner.self())));
+        for (var stream : streams) {
+            stream.isAnnouncementDue = true;
+            stream.announceIfDue();
+        }
     }
 
     /// Opens a stream at once if the node has none, or needs a second one since it has joined a cluster.
@@ -344,6 +347,7 @@ public final class SentinelStreams implements AutoCloseable {
         final HostAndPort address;
         final ManagedChannel channel;
         boolean hasOffered;
+        boolean isAnnouncementDue;
         private @Nullable ClientCallStreamObserver<Announcement> call;
 
         /// The map to which the next change applies. Used only by the callbacks.
@@ -373,6 +377,14 @@ public final class SentinelStreams implements AutoCloseable {
             return !hasAnswered && clock.nowNs() - heardAtNs < SILENCE_NS_MAX;
         }
 
+        /// Waits while the sentinel does not read, and then sends only the newest announcement.
+        void announceIfDue() {
+            if (isAnnouncementDue && call != null && call.isReady()) {
+                isAnnouncementDue = false;
+                send(Announcement.newBuilder().setNode(owner.self()));
+            }
+        }
+
         void send(Announcement.Builder announcement) {
             if (call != null && streams.contains(this)) {
                 call.onNext(announcement.build());
@@ -391,6 +403,7 @@ public final class SentinelStreams implements AutoCloseable {
         @Override
         public void beforeStart(ClientCallStreamObserver<Announcement> beginning) {
             call = beginning;
+            beginning.setOnReadyHandler(() -> onThread(this::announceIfDue));
         }
 
         /// If a change does not fit, gRPC ends the stream with that exception.

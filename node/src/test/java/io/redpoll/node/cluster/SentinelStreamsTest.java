@@ -43,7 +43,7 @@ class SentinelStreamsTest {
             addresses.add(new HostAndPort("127.0.0.1", port));
             sentinels.add(new FakeControl(port));
             map = map.toBuilder()
-                    .addNodes(NodeEntry.newBuilder().setPort(port))
+                    .addNodes(NodeEntry.newBuilder().setId("node " + i).setPort(port))
                     .addSentinels(SentinelEntry.newBuilder().setPort(port))
                     .build();
         }
