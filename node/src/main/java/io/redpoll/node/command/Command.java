@@ -132,7 +132,7 @@ public final class Command {
 
     /// Whether a journal record or a snapshot may contain this command.
     public boolean isJournalled() {
-        return isWrite || name.equals("select") || name.equals("pfcount");
+        return isWrite || name.equals("select");
     }
 
     /// Whether there is any key to find in a call.
