@@ -625,7 +625,7 @@ public final class Recovery implements AutoCloseable {
         dispatch.state().lift(ServingState.LOADING);
     }
 
-    /// Loads the append-only file again, after the data was deleted for a snapshot that has turned out to be invalid.
+    /// Loads the append-only file again, after the data was deleted for an invalid snapshot.
     /// Without such a file, the node stays empty, as in Redis, and [lacks writes][#lacksWrite()].
     public void restoreDeletedData() throws IOException {
         var writing = writer;
