@@ -3,6 +3,7 @@ package io.redpoll.sentinel;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.command.BackgroundWork;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ControlGrpc;
@@ -81,12 +82,11 @@ class SentinelLimitsTest {
 
     @Test
     void waitingCommandsAreCharged() throws IOException {
-        var others = HeapBudget.COMMANDS.open();
-        others.charge(others.bytesMax() - HeapBudget.COMMANDS.usedBytes() - (16 << 10));
+        var others = BackgroundWork.begin(HeapBudget.COMMANDS.bytesMax() / 8);
         try {
-            assertRefused("too many commands", "SENTINEL REMOVE m");
+            assertRefused("too many administrative commands", "SENTINEL REMOVE m");
         } finally {
-            others.release(others.usedBytes());
+            others.end();
         }
         assertEquals("+OK", client.ask("SENTINEL REMOVE m"));
     }

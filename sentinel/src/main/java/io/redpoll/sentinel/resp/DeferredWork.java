@@ -1,10 +1,9 @@
 package io.redpoll.sentinel.resp;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.node.command.BackgroundWork;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -12,13 +11,10 @@ import java.util.function.Consumer;
 /// Runs work for which a client waits and which must not block the event loop: changes that the group must commit, and
 /// requests to other processes.
 final class DeferredWork {
-    /// The threads and requests of one task, without its arguments.
-    private static final int TASK_BYTES = 24 << 10;
+    /// The threads that take a request to the leader.
+    private static final int REQUEST_BYTES = 8 << 10;
 
     private static final int ARGUMENT_BYTES = 64;
-
-    /// A task goes on if its client disconnects, so the number of clients does not limit the tasks.
-    private static final HeapAccount TASKS = HeapBudget.COMMANDS.open(HeapBudget.COMMANDS.bytesMax() / 8);
 
     private DeferredWork() {}
 
@@ -34,12 +30,9 @@ final class DeferredWork {
 
     /// Makes the session wait until the work is done; its further requests are queued. The work must not use the call.
     ///
-    /// @throws CommandException if too many tasks are running
+    /// @throws CommandException if there is too much [BackgroundWork]
     static void reply(Call call, Work work) {
-        long bytes = TASK_BYTES + (long) ARGUMENT_BYTES * call.count() + 2 * call.bytesFrom(0);
-        if (!TASKS.tryCharge(bytes)) {
-            throw CommandException.error("too many commands are in progress on this sentinel, try again later");
-        }
+        var task = BackgroundWork.begin(REQUEST_BYTES + (long) ARGUMENT_BYTES * call.count() + 2 * call.bytesFrom(0));
         var session = call.session();
         session.await(() -> {});
         Thread.ofVirtual().name("for client " + session.id()).start(() -> {
@@ -47,7 +40,7 @@ final class DeferredWork {
             try {
                 reply = outcome(work);
             } finally {
-                TASKS.release(bytes);
+                task.end();
             }
             session.connection().execute(() -> {
                 if (!session.isClosing()) {
