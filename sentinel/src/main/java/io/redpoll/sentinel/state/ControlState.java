@@ -46,16 +46,22 @@ public final class ControlState {
     ///
     /// @throws UnknownChangeException if only a newer version can apply it
     public Applied apply(ControlEntry entry) {
+        requireKnown(entry);
         try {
             var changed = new EntryApplier(snapshot).apply(entry);
             var next = changed.equals(snapshot) ? this : new ControlState(changed);
             return new Applied(
                     next, ControlOutcome.newBuilder().setAccepted(true).build());
         } catch (ChangeRefusedException refusal) {
-            return new Applied(
-                    this,
-                    ControlOutcome.newBuilder().setReason(refusal.reason()).build());
+            return refused(refusal.reason());
+        } catch (RuntimeException contradiction) {
+            // The entry stays in the log, so an exception would stop every member, and again after each restart.
+            return refused("the change does not fit the state: " + contradiction);
         }
+    }
+
+    private Applied refused(String reason) {
+        return new Applied(this, ControlOutcome.newBuilder().setReason(reason).build());
     }
 
     /// Checks that this version can apply an entry.
@@ -87,8 +93,14 @@ public final class ControlState {
 
     /// Whether one of these masters is monitored here, too, under the same name.
     public boolean monitorsAnyOf(List<Monitored> masters) {
+        return firstMonitoredOf(masters).isPresent();
+    }
+
+    /// This state's entry for one of these masters; empty if it monitors none of them.
+    public Optional<Monitored> firstMonitoredOf(List<Monitored> masters) {
         return snapshot.getMonitoredList().stream()
-                .anyMatch(own -> masters.stream().anyMatch(other -> StateMerge.isSame(own, other)));
+                .filter(own -> masters.stream().anyMatch(other -> StateMerge.isSame(own, other)))
+                .findFirst();
     }
 
     /// The entries that add the monitored masters and the settings to another state.

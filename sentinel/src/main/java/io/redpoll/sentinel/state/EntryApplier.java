@@ -58,9 +58,7 @@ final class EntryApplier {
     }
 
     /// @throws ChangeRefusedException if the state does not allow it
-    /// @throws UnknownChangeException if only a newer version can apply it
     ControlSnapshot apply(ControlEntry entry) {
-        KnownChanges.require(entry);
         switch (entry.getChangeCase()) {
             case PROPOSAL -> propose(entry.getProposal());
             case APPOINT -> appoint(entry.getAppoint());

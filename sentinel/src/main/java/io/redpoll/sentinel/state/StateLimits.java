@@ -1,18 +1,25 @@
 package io.redpoll.sentinel.state;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
+import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ChangeUsers;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
+import io.redpoll.proto.rpc.SetSlot;
+import io.redpoll.proto.rpc.TransferSlots;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
-/// Limits the growth of the state. The leader checks an entry before it enters the log. Applying an entry checks no
-/// limit, so sentinels with other versions or heaps still get the same state. A state that exceeds a limit may change
-/// as long as it does not grow.
+/// Limits the growth of the state. The leader checks an entry before it enters the log. Applying an entry refuses
+/// nothing for its size, so sentinels with other versions or heaps still get the same state. A state that exceeds a
+/// limit may change as long as it does not grow.
 ///
 /// @param heapBytes the heap for monitoring nodes, from which the other limits are derived
 public record StateLimits(long heapBytes) {
@@ -25,7 +32,7 @@ public record StateLimits(long heapBytes) {
     public static final int PASSWORD_LENGTH_MAX = 4 << 10;
     public static final int SENTINELS_MAX = 64;
 
-    private static final int PORT_MAX = 65_535;
+    public static final int PORT_MAX = 65_535;
 
     /// The connections to a node of the cluster. Other nodes have more connections, and count twice.
     private static final int NODE_BYTES = 48 << 10;
@@ -50,12 +57,44 @@ public record StateLimits(long heapBytes) {
         return (int) Math.min(SERIALIZED_BYTES_MAX, heapBytes / PARSED_BYTES_PER_BYTE);
     }
 
-    /// Whether an entry brings data into the state. The others only rearrange its nodes and slots.
+    /// The size of the largest state in a message.
+    public int stateBytesMax() {
+        return (int) Math.min(SERIALIZED_BYTES_MAX, heapBytes / 8);
+    }
+
+    /// The most heap that one message may take after parsing.
+    public long parsedBytesMax() {
+        return heapBytes / 3;
+    }
+
+    /// Estimates the heap that a message takes, or would take after parsing.
+    ///
+    /// @return [Long#MAX_VALUE] if the message is malformed
+    public static long parsedBytes(Descriptor type, ByteBuffer message) {
+        try {
+            return ParsedSize.of(type, CodedInputStream.newInstance(message));
+        } catch (IOException malformed) {
+            return Long.MAX_VALUE;
+        }
+    }
+
+    public static long parsedBytes(Message message) {
+        return parsedBytes(message.getDescriptorForType(), ByteBuffer.wrap(message.toByteArray()));
+    }
+
+    /// Whether an entry brings data into the state, or may split ranges of slots.
     public static boolean addsData(ControlEntry entry) {
         var proposal = entry.getProposal();
         return switch (entry.getChangeCase()) {
             case MONITOR, CONFIGURE, LEARN, MERGE, LOCATE, JOIN, ADMIT -> true;
-            case PROPOSAL -> proposal.hasCreate() || proposal.hasMeet() || proposal.hasAdopt() || proposal.hasUsers();
+            case PROPOSAL ->
+                proposal.hasCreate()
+                        || proposal.hasMeet()
+                        || proposal.hasAdopt()
+                        || proposal.hasUsers()
+                        || proposal.hasAssign()
+                        || proposal.getSetSlot().getAction() != SetSlot.Action.STABLE
+                        || proposal.getTransfer().getStep() == TransferSlots.Step.BEGIN;
             case APPOINT, MARK, UNMONITOR, UNLEARN, PART, INSTALLED, STRICT, KEEP, CANCEL_REMOVAL -> false;
             case CHANGE_NOT_SET -> false;
         };
@@ -63,7 +102,13 @@ public record StateLimits(long heapBytes) {
 
     /// Why an entry that [adds data][#addsData] must not enter the log; empty if it may.
     public Optional<String> refusal(ControlState state, ControlEntry entry) {
-        return invalidField(entry).or(() -> excess(state, state.apply(entry).state(), entry));
+        return invalidField(entry)
+                .or(() -> excess(state.snapshot(), state.apply(entry).state().snapshot(), entry));
+    }
+
+    /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger heap.
+    public Optional<String> overload(ControlSnapshot before, ControlSnapshot after) {
+        return new StateLimits(heapBytes * 3 / 2).excess(before, after, ControlEntry.getDefaultInstance());
     }
 
     /// Describes a text that is too long or a port that is out of range; empty if there is none.
@@ -103,8 +148,8 @@ public record StateLimits(long heapBytes) {
         return value instanceof Message inner ? invalidField(inner) : Optional.empty();
     }
 
-    private Optional<String> excess(ControlState before, ControlState after, ControlEntry entry) {
-        var growth = new Growth(before.snapshot(), after.snapshot());
+    private Optional<String> excess(ControlSnapshot before, ControlSnapshot after, ControlEntry entry) {
+        var growth = new Growth(before, after);
         if (growth.exceeds(SENTINELS_MAX, state -> state.getMap().getSentinelsCount())) {
             return Optional.of("a group has at most " + SENTINELS_MAX + " sentinels");
         }
@@ -133,8 +178,11 @@ public record StateLimits(long heapBytes) {
     }
 
     private static long nodes(ControlSnapshot state) {
+        long members = state.getMap().getShardsList().stream()
+                .mapToLong(shard -> 1L + shard.getReplicasCount())
+                .sum();
         // Nodes of a cluster also connect to the sentinel, and its share for peers has room for fewer of them.
-        long nodes = state.getMap().getNodesCount() * 3L / 2;
+        long nodes = Math.max(members, state.getMap().getNodesCount()) * 3 / 2;
         for (var master : state.getMonitoredList()) {
             nodes += 2L * Math.max(master.getNodesCount(), 1 + master.getShard().getReplicasCount());
         }

@@ -1,10 +1,14 @@
 package io.redpoll.sentinel.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.cluster.SlotRanges;
+import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.CreateCluster;
 import io.redpoll.proto.rpc.Learn;
 import io.redpoll.proto.rpc.Locate;
@@ -17,6 +21,7 @@ import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.TransferSlots;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
@@ -89,6 +94,39 @@ class StateLimitsTest {
             copy = copy.apply(entry).state();
         }
         assertEquals(state.snapshot(), copy.snapshot());
+    }
+
+    /// Each target of a cancelled transfer keeps its ranges.
+    @Test
+    void rangesOfCancelledTransfersAreLimited() {
+        var create = CreateCluster.newBuilder();
+        for (int i = 0; i <= 100; i++) {
+            create.addShardsBuilder().setMaster(node(i));
+        }
+        create.getShardsBuilder(100).addSlots(SlotRanges.range(0, 16_383));
+        state = state.apply(ControlEntry.newBuilder()
+                        .setProposal(Proposal.newBuilder().setCreate(create))
+                        .build())
+                .state();
+        var transfer = TransferSlots.newBuilder()
+                .setStep(TransferSlots.Step.BEGIN)
+                .setSourceId(node(100).getId());
+        for (int slot = 0; slot < 1_000; slot += 2) {
+            transfer.addSlots(SlotRanges.range(slot, slot));
+        }
+        assertTrue(fill(i -> ControlEntry.newBuilder()
+                        .setProposal(Proposal.newBuilder().setTransfer(transfer.setTargetId(node(i).getId()))))
+                > 0);
+    }
+
+    @Test
+    void entryThatDoesNotFitAForgedStateIsRefused() {
+        var forged = ControlSnapshot.newBuilder();
+        forged.getMapBuilder().addShardsBuilder().setName("x");
+        var meet = Proposal.newBuilder().setMeet(AddNode.newBuilder().setNode(node(0)));
+        var applied = new ControlState(forged.build())
+                .apply(ControlEntry.newBuilder().setProposal(meet).build());
+        assertFalse(applied.outcome().getAccepted());
     }
 
     /// Applies entries until one is refused, and returns their number.
