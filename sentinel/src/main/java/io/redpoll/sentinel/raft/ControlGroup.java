@@ -422,7 +422,7 @@ public final class ControlGroup implements AutoCloseable {
     /// Records the present address of a member, which may differ from the one that it had when it entered the group.
     public void moved(Peer member) {
         var running = instance;
-        if (running != null) {
+        if (running != null && member.isValid()) {
             running.transport.forgetMovesIfMany(this::peers);
             running.transport.moved(member);
         }

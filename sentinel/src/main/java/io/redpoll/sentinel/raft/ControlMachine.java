@@ -6,6 +6,7 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.sentinel.state.UnknownChangeException;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
@@ -48,8 +49,8 @@ final class ControlMachine extends BaseStateMachine {
     /// the start.
     private volatile long firstNewIndex = Long.MAX_VALUE;
 
-    /// Whether the log contains a change that only a newer version can apply. Nothing from there on counts as applied.
-    /// Used only by Ratis's thread.
+    /// Whether the log contains a change that needs a newer version or a larger heap. Nothing from there on counts as
+    /// applied. Used only by Ratis's thread.
     private boolean isOutdated;
 
     private volatile @Nullable Throwable logFailure;
@@ -175,10 +176,14 @@ final class ControlMachine extends BaseStateMachine {
         try {
             applied = before.apply(entry);
         } catch (UnknownChangeException newer) {
-            isOutdated = true;
-            LOG.log(Level.SEVERE, "This sentinel leaves the Raft group until you upgrade it: {0}", newer.getMessage());
-            leave.run();
-            return refusal(String.valueOf(newer.getMessage()));
+            return leaveUntil("you upgrade it", String.valueOf(newer.getMessage()));
+        }
+        if (StateLimits.addsData(entry)) {
+            var overload = StateLimits.PROCESS.overload(
+                    before.snapshot(), applied.state().snapshot());
+            if (overload.isPresent()) {
+                return leaveUntil("it has as much heap as the leader", overload.get());
+            }
         }
         state = applied.state();
         if (applied.outcome().getAccepted()) {
@@ -187,6 +192,13 @@ final class ControlMachine extends BaseStateMachine {
         return entry.hasProposal()
                 ? applied.outcome().toBuilder().setMap(state.map()).build()
                 : applied.outcome();
+    }
+
+    private ControlOutcome leaveUntil(String remedy, String reason) {
+        isOutdated = true;
+        LOG.log(Level.SEVERE, "This sentinel leaves the Raft group until {0}: {1}", new Object[] {remedy, reason});
+        leave.run();
+        return refusal(reason);
     }
 
     private void tell(ControlState before, ControlState after, ControlEntry entry, boolean isNew) {

@@ -67,6 +67,10 @@ final class EntryAdmission {
         if (bytes > ENTRY_BYTES_MAX) {
             return refusal(request, "the change is larger than " + ENTRY_BYTES_MAX + " bytes");
         }
+        var content = request.getMessage().getContent().asReadOnlyByteBuffer();
+        if (StateLimits.parsedBytes(ControlEntry.getDescriptor(), content) > LIMITS.parsedBytesMax()) {
+            return refusal(request, "the change is malformed, or has too many parts");
+        }
         Kind kind;
         try {
             kind = kindOf(request);

@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.raft;
 
 import io.redpoll.proto.time.MonotonicClock;
+import java.time.Duration;
 
 /// A token bucket for new entries of the log. Every member keeps the reply to an entry for a minute, in the retry cache
 /// of Ratis, which has no limit of its own. Safe for any thread.
@@ -8,31 +9,44 @@ final class EntryRate {
     /// An entry of the retry cache, without the text of a refusal, which may quote the entry.
     private static final int REPLY_BYTES = 768;
 
-    private static final double MINUTE_NS = 60e9;
-
-    private final long bytesPerMinute;
+    private final long bytesPerPeriod;
+    private final Duration period;
     private final MonotonicClock clock;
     private double availableBytes;
     private long refilledAtNs;
 
     /// @param bytesPerMinute also the size of a burst
     EntryRate(long bytesPerMinute, MonotonicClock clock) {
-        this.bytesPerMinute = bytesPerMinute;
+        this(bytesPerMinute, Duration.ofMinutes(1), clock);
+    }
+
+    EntryRate(long bytesPerPeriod, Duration period, MonotonicClock clock) {
+        this.bytesPerPeriod = bytesPerPeriod;
+        this.period = period;
         this.clock = clock;
-        this.availableBytes = (double) bytesPerMinute;
+        this.availableBytes = (double) bytesPerPeriod;
         this.refilledAtNs = clock.nowNs();
     }
 
     /// Returns false if the entry must wait.
     synchronized boolean tryAdd(int entryBytes) {
-        long nowNs = clock.nowNs();
-        double minutes = (nowNs - refilledAtNs) / MINUTE_NS;
-        availableBytes = Math.min((double) bytesPerMinute, availableBytes + minutes * bytesPerMinute);
-        refilledAtNs = nowNs;
-        if (availableBytes <= 0) {
+        if (!hasRoom()) {
             return false;
         }
-        availableBytes -= REPLY_BYTES + 2.0 * entryBytes;
+        add(entryBytes);
         return true;
+    }
+
+    synchronized boolean hasRoom() {
+        long nowNs = clock.nowNs();
+        double periods = (nowNs - refilledAtNs) / (double) period.toNanos();
+        availableBytes = Math.min((double) bytesPerPeriod, availableBytes + periods * bytesPerPeriod);
+        refilledAtNs = nowNs;
+        return availableBytes > 0;
+    }
+
+    /// Counts an entry, even beyond the limit.
+    synchronized void add(int entryBytes) {
+        availableBytes -= REPLY_BYTES + 2.0 * entryBytes;
     }
 }

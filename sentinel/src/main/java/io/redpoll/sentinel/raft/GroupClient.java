@@ -84,6 +84,8 @@ final class GroupClient implements AutoCloseable {
 
     /// Replaces the members, if the group still has the existing ones.
     void changeMembers(List<Peer> existing, List<Peer> next) throws IOException {
+        admit(existing);
+        admit(next);
         long call = CallId.getAndIncrement();
         var arguments = SetConfigurationRequest.Arguments.newBuilder()
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
@@ -116,8 +118,15 @@ final class GroupClient implements AutoCloseable {
 
     private RaftClientReply send(List<Peer> members, Function<RaftPeerId, RaftClientRequest> request)
             throws IOException {
+        admit(members);
         transport.addRaftPeers(members.stream().map(Peer::toRaft).toList());
         return new Attempts(members, request).run();
+    }
+
+    private static void admit(List<Peer> members) throws IOException {
+        for (var member : members) {
+            RaftIds.PROCESS.admit(member.id());
+        }
     }
 
     /// The attempts to get one request to the leader.

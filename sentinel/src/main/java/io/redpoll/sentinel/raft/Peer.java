@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.raft;
 
 import io.redpoll.proto.rpc.GroupPeer;
+import io.redpoll.sentinel.state.StateLimits;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 
@@ -16,6 +17,11 @@ public record Peer(String id, Member member) {
     /// Whether this is a sentinel that has found its group by discovery, under its present or a former Raft id.
     public boolean belongsTo(String sentinelId) {
         return id.startsWith(sentinelId + "_");
+    }
+
+    /// Whether the id and the address from another process may be kept.
+    public boolean isValid() {
+        return id.length() <= StateLimits.TEXT_LENGTH_MAX && member.isValid();
     }
 
     public GroupPeer toWire() {

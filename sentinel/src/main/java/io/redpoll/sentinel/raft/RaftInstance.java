@@ -47,7 +47,7 @@ final class RaftInstance implements AutoCloseable {
     private final PeerServices service;
     private final CompletableFuture<@Nullable Void> started = new CompletableFuture<>();
 
-    /// Completed when this member has left the group because of a log entry that only a newer version can apply.
+    /// Completed when this member has left the group because of a log entry that it cannot apply.
     private volatile CompletableFuture<@Nullable Void> left = CompletableFuture.completedFuture(null);
 
     /// @param firstPeers the founders of the group if `self` is among them. Any other sentinel gets the members from
@@ -64,6 +64,7 @@ final class RaftInstance implements AutoCloseable {
         this.id = self.id();
         this.firstPeers = List.copyOf(firstPeers);
         this.transport = transport;
+        RaftIds.PROCESS.add(id);
         PrivateFiles.createDirectories(directory);
         machine.listen(listener);
         machine.listen(new PrivateLog(directory.resolve(GROUP.getUuid().toString())));
@@ -117,6 +118,8 @@ final class RaftInstance implements AutoCloseable {
         RaftServerConfigKeys.Rpc.setSleepTime(properties, TimeDuration.valueOf(50, TimeUnit.MILLISECONDS));
         // Otherwise Ratis would stop its server, but not the process, after the process was suspended for a minute.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(36_500, TimeUnit.DAYS));
+        // By default, each concurrent request starts a thread. The thread only appends the entry to a queue.
+        RaftServerConfigKeys.ThreadPool.setClientSize(properties, 1);
         // The state is a few kilobytes and changes a few times a day.
         // On the heap, a segment of small entries takes ten times its size.
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("256KB"));

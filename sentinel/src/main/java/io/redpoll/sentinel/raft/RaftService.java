@@ -6,10 +6,12 @@ import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.rpc.RaftGrpc;
 import io.redpoll.proto.rpc.RaftReply;
 import io.redpoll.proto.rpc.RaftRequest;
+import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -17,35 +19,39 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.ratis.client.impl.ClientProtoUtils;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
+import org.apache.ratis.proto.RaftProtos.ReplicationLevel;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.SetConfigurationRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.TransferLeadershipRequestProto;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.protocol.exceptions.SetConfigurationException;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.util.IOUtils;
 
 /// Passes the requests that a [RaftTransport] sends to this member's Ratis server.
 final class RaftService extends RaftGrpc.RaftImplBase {
-    private static final int CONFIGURATION_BYTES_MAX = 64 << 10;
 
     private final RaftServer server;
     private final EntryAdmission admission;
+    private final FollowerAdmission follower;
+
+    /// Ratis keeps each list of members until it stops. Every new leader writes one.
+    private final EntryRate memberLists =
+            new EntryRate(StateLimits.PROCESS.heapBytes() / 8, Duration.ofDays(1), MonotonicClock.SYSTEM);
 
     RaftService(RaftServer server, Supplier<ControlState> state) {
         this.server = server;
         this.admission = new EntryAdmission(server, state);
+        this.follower = new FollowerAdmission(server, state, memberLists, StateLimits.PROCESS);
     }
 
     /// When machines swap their addresses, a request for one member may reach another one. Ratis itself would answer
@@ -95,53 +101,72 @@ final class RaftService extends RaftGrpc.RaftImplBase {
 
     private MessageLite reply(RaftRequest request, long timeoutMs) throws IOException {
         return switch (request.getRequestCase()) {
-            case REQUEST_VOTE ->
-                server.requestVote(RequestVoteRequestProto.parseFrom(
-                        request.getRequestVote().toByteArray()));
-            case APPEND_ENTRIES ->
-                server.appendEntries(AppendEntriesRequestProto.parseFrom(
-                        request.getAppendEntries().toByteArray()));
+            case REQUEST_VOTE -> {
+                var vote = parse(RequestVoteRequestProto.getDefaultInstance(), request.getRequestVote());
+                RaftMessages.checkServerHeader(vote.getServerRequest(), vote.getCandidateTerm());
+                yield server.requestVote(vote);
+            }
+            case APPEND_ENTRIES -> follower.append(request.getAppendEntries().asReadOnlyByteBuffer());
             case INSTALL_SNAPSHOT ->
-                server.installSnapshot(InstallSnapshotRequestProto.parseFrom(
-                        request.getInstallSnapshot().toByteArray()));
-            case START_ELECTION ->
-                server.startLeaderElection(StartLeaderElectionRequestProto.parseFrom(
-                        request.getStartElection().toByteArray()));
-            case SUBMIT -> {
-                var entry = RaftClientRequestProto.parseFrom(request.getSubmit().toByteArray());
-                var asked = ClientProtoUtils.toRaftClientRequest(entry);
-                yield ClientProtoUtils.toRaftClientReplyProto(
-                        admission.submit(asked, () -> await(server.submitClientRequestAsync(asked), timeoutMs)));
+                follower.install(request.getInstallSnapshot().asReadOnlyByteBuffer());
+            case START_ELECTION -> {
+                var start = parse(StartLeaderElectionRequestProto.getDefaultInstance(), request.getStartElection());
+                RaftMessages.checkServerHeader(
+                        start.getServerRequest(), start.getLeaderLastEntry().getTerm());
+                yield server.startLeaderElection(start);
             }
-            case SET_CONFIGURATION -> {
-                if (request.getSetConfiguration().size() > CONFIGURATION_BYTES_MAX) {
-                    throw new IOException("the list of members is too long");
-                }
-                var members = SetConfigurationRequestProto.parseFrom(
-                        request.getSetConfiguration().toByteArray());
-                if (members.getPeersCount() > StateLimits.SENTINELS_MAX || members.getListenersCount() > 0) {
-                    throw new IOException("a group has at most " + StateLimits.SENTINELS_MAX + " sentinels");
-                }
-                yield ClientProtoUtils.toRaftClientReplyProto(
-                        changeMembers(ClientProtoUtils.toSetConfigurationRequest(members), timeoutMs));
-            }
-            case TRANSFER_LEADERSHIP -> {
-                var transfer = TransferLeadershipRequestProto.parseFrom(
-                        request.getTransferLeadership().toByteArray());
-                var reply = server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer));
-                yield ClientProtoUtils.toRaftClientReplyProto(await(reply, timeoutMs));
-            }
+            case SUBMIT -> ClientProtoUtils.toRaftClientReplyProto(submit(request.getSubmit(), timeoutMs));
+            case SET_CONFIGURATION ->
+                ClientProtoUtils.toRaftClientReplyProto(changeMembers(request.getSetConfiguration(), timeoutMs));
+            case TRANSFER_LEADERSHIP ->
+                ClientProtoUtils.toRaftClientReplyProto(transfer(request.getTransferLeadership(), timeoutMs));
             case REQUEST_NOT_SET -> throw new IOException("the request is empty");
         };
     }
 
+    private static <M extends Message> M parse(M type, ByteString bytes) throws IOException {
+        return RaftMessages.parse(type, bytes.asReadOnlyByteBuffer());
+    }
+
+    private RaftClientReply submit(ByteString bytes, long timeoutMs) throws IOException {
+        var entry = parse(RaftClientRequestProto.getDefaultInstance(), bytes);
+        RaftMessages.checkClientHeader(entry.getRpcRequest());
+        RaftMessages.require(entry.getWrite().getReplication() == ReplicationLevel.MAJORITY, "replication level");
+        var request = ClientProtoUtils.toRaftClientRequest(entry);
+        return admission.submit(request, () -> await(server.submitClientRequestAsync(request), timeoutMs));
+    }
+
     /// While another change is in progress, the caller is told to ask again.
-    private RaftClientReply changeMembers(SetConfigurationRequest request, long timeoutMs) throws IOException {
+    private RaftClientReply changeMembers(ByteString bytes, long timeoutMs) throws IOException {
+        var members = parse(SetConfigurationRequestProto.getDefaultInstance(), bytes);
+        RaftMessages.checkClientHeader(members.getRpcRequest());
+        RaftMessages.require(
+                members.getMode() == SetConfigurationRequestProto.Mode.COMPARE_AND_SET
+                        && members.getPeersCount() > 0
+                        && members.getListenersCount() + members.getCurrentListenersCount() == 0,
+                "list of members");
+        RaftMessages.checkMembers(members.getPeersList());
+        RaftMessages.checkMembers(members.getCurrentPeersList());
+        var request = ClientProtoUtils.toSetConfigurationRequest(members);
+        if (!memberLists.hasRoom()) {
+            throw new IOException("the members have changed too often, try again later");
+        }
         try {
-            return await(server.setConfigurationAsync(request), timeoutMs);
+            var reply = await(server.setConfigurationAsync(request), timeoutMs);
+            if (reply.isSuccess()) {
+                memberLists.add(2 * bytes.size()); // a change takes two entries
+            }
+            return reply;
         } catch (ReconfigurationInProgressException busy) {
             return admission.askAgain(request);
         }
+    }
+
+    private RaftClientReply transfer(ByteString bytes, long timeoutMs) throws IOException {
+        var transfer = parse(TransferLeadershipRequestProto.getDefaultInstance(), bytes);
+        RaftMessages.checkClientHeader(transfer.getRpcRequest());
+        RaftMessages.checkId(transfer.getNewLeader().getId());
+        return await(server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer)), timeoutMs);
     }
 
     private static RaftClientReply await(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {

@@ -9,6 +9,7 @@ import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.RaftGrpc;
 import io.redpoll.proto.rpc.RaftRequest;
 import io.redpoll.proto.time.GrowingTimeout;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
@@ -26,7 +27,6 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.RaftClientReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -54,6 +54,9 @@ final class RaftTransport implements RaftServerRpc {
     private static final long UNREACHABLE_PAUSE_MS = 150;
 
     static final int MOVES_MAX = 256;
+
+    /// The limit for replies without a cluster map.
+    private static final int REPLY_BYTES_MAX = 64 << 10;
 
     private final Function<Member, Channel> channels;
     private final int serverMsMax;
@@ -98,25 +101,32 @@ final class RaftTransport implements RaftServerRpc {
 
     @Override
     public void addRaftPeers(Collection<RaftPeer> peers) {
+        peers.forEach(peer -> RaftIds.PROCESS.add(peer.getId().toString()));
         peers.stream().map(Peer::of).forEach(peer -> stored.put(peer.id(), peer.member()));
     }
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto vote) throws IOException {
         var request = to(vote.getServerRequest()).setRequestVote(bytes(vote));
-        return RequestVoteReplyProto.parseFrom(call(request, serverMsMax));
+        var reply = RaftMessages.parse(RequestVoteReplyProto.getDefaultInstance(), call(request, serverMsMax));
+        RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
+        return reply;
     }
 
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto entries) throws IOException {
         var request = to(entries.getServerRequest()).setAppendEntries(bytes(entries));
-        return AppendEntriesReplyProto.parseFrom(callFollower(request));
+        var reply = RaftMessages.parse(AppendEntriesReplyProto.getDefaultInstance(), callFollower(request));
+        RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
+        return reply;
     }
 
     @Override
     public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto part) throws IOException {
         var request = to(part.getServerRequest()).setInstallSnapshot(bytes(part));
-        return InstallSnapshotReplyProto.parseFrom(callFollower(request));
+        var reply = RaftMessages.parse(InstallSnapshotReplyProto.getDefaultInstance(), callFollower(request));
+        RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
+        return reply;
     }
 
     private ByteBuffer callFollower(RaftRequest.Builder request) throws IOException {
@@ -151,7 +161,7 @@ final class RaftTransport implements RaftServerRpc {
     @Override
     public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto start) throws IOException {
         var request = to(start.getServerRequest()).setStartElection(bytes(start));
-        return StartLeaderElectionReplyProto.parseFrom(call(request, serverMsMax));
+        return RaftMessages.parse(StartLeaderElectionReplyProto.getDefaultInstance(), call(request, serverMsMax));
     }
 
     /// Sends a client's request to the member that it names.
@@ -164,7 +174,7 @@ final class RaftTransport implements RaftServerRpc {
                 request.setTransferLeadership(bytes(ClientProtoUtils.toTransferLeadershipRequestProto(transfer)));
             default -> request.setSubmit(bytes(ClientProtoUtils.toRaftClientRequestProto(asked)));
         }
-        return ClientProtoUtils.toRaftClientReply(RaftClientReplyProto.parseFrom(call(request, timeoutMs)));
+        return RaftMessages.clientReply(call(request, timeoutMs));
     }
 
     private static RaftRequest.Builder to(RaftRpcRequestProto header) {
@@ -185,8 +195,10 @@ final class RaftTransport implements RaftServerRpc {
         if (member == null) {
             throw new IOException("the address of " + id + " is not known");
         }
+        int mapBytesMax = request.hasSubmit() ? StateLimits.PROCESS.stateBytesMax() : 0;
         try {
             return RaftGrpc.newBlockingStub(channels.apply(member))
+                    .withMaxInboundMessageSize(REPLY_BYTES_MAX + mapBytesMax)
                     .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
                     .call(request.build())
                     .getReply()

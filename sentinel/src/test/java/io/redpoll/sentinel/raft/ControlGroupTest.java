@@ -3,6 +3,7 @@ package io.redpoll.sentinel.raft;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -219,6 +220,22 @@ class ControlGroupTest {
         }
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             assertTrue(member.group.propose(joining("a")).getAccepted());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void newMemberTakesTheSnapshotOfTheLeader() throws Exception {
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            member.group.propose(joining("a"));
+        }
+        var other = new Member("127.0.0.1", Ports.take());
+        try (var leader = new TestMember(directory, SELF, List.of(SELF));
+                var added = new TestMember(directory, other, List.of(SELF))) {
+            added.group.changeMembers(List.of(SELF.founder()), List.of(SELF.founder(), other.founder()));
+            added.group.catchUp();
+            assertNotNull(added.group.division().getStateMachine().getLatestSnapshot());
+            assertEquals(leader.group.state().snapshot(), added.group.state().snapshot());
         }
     }
 

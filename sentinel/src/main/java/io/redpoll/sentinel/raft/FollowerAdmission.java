@@ -1,0 +1,189 @@
+package io.redpoll.sentinel.raft;
+
+import static io.redpoll.sentinel.raft.RaftMessages.require;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.ControlSnapshot;
+import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.MD5FileUtil;
+
+/// Decides which entries and snapshots of a leader this member takes. The sender may only claim to lead, so that they
+/// have not passed an [EntryAdmission]. Safe for any thread; takes one request at a time.
+final class FollowerAdmission {
+
+    /// The heap for an entry until it is applied, without its bytes.
+    private static final int UNAPPLIED_ENTRY_BYTES = 384;
+
+    private final RaftServer server;
+    private final Supplier<ControlState> state;
+    private final EntryRate memberLists;
+    private final StateLimits limits;
+
+    /// Higher than the two rates of a leader together.
+    private final EntryRate changes;
+
+    /// By the index of the entry.
+    private final NavigableMap<Long, Integer> unappliedBytes = new TreeMap<>();
+
+    /// @param memberLists limits the entries with a list of members
+    FollowerAdmission(RaftServer server, Supplier<ControlState> state, EntryRate memberLists, StateLimits limits) {
+        this.server = server;
+        this.state = state;
+        this.memberLists = memberLists;
+        this.limits = limits;
+        this.changes = new EntryRate(limits.heapBytes() * 5 / 8, MonotonicClock.SYSTEM);
+    }
+
+    synchronized AppendEntriesReplyProto append(ByteBuffer bytes) throws IOException {
+        require(bytes.remaining() <= 2 * RaftInstance.ENTRY_SIZE_MAX.getSize(), "size");
+        var request =
+                RaftMessages.parse(AppendEntriesRequestProto.getDefaultInstance(), bytes, limits.parsedBytesMax())
+                        .toBuilder()
+                        .clearCommitInfos() // Ratis would keep their ids, and needs them only for features that we do
+                                            // not use
+                        .build();
+        RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
+        if (request.getEntriesCount() == 0) {
+            return server.appendEntries(request);
+        }
+        checkEntries(request);
+        if (!hasRoomFor(request.getEntriesList())) {
+            if (request.hasPreviousLog()) {
+                // The leader repeats the request, and sends no heartbeats meanwhile.
+                server.appendEntries(request.toBuilder().clearEntries().build());
+            }
+            throw new IOException("this sentinel gets more entries than its heap can hold");
+        }
+        var reply = server.appendEntries(request);
+        if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+            request.getEntriesList().forEach(this::charge);
+        }
+        return reply;
+    }
+
+    /// After an entry that is out of order, Ratis would refuse all further ones.
+    private void checkEntries(AppendEntriesRequestProto request) throws IOException {
+        var snapshot = division().getStateMachine().getLatestSnapshot();
+        long firstIndex = request.getEntries(0).getIndex();
+        long term = snapshot != null && firstIndex == snapshot.getIndex() + 1 ? snapshot.getTerm() : 1;
+        term = Math.max(term, request.getPreviousLog().getTerm());
+        for (var entry : request.getEntriesList()) {
+            require(entry.getTerm() >= term, "term");
+            require(entry.getSerializedSize() <= RaftInstance.ENTRY_SIZE_MAX.getSize(), "size");
+            term = entry.getTerm();
+            switch (entry.getLogEntryBodyCase()) {
+                case STATEMACHINELOGENTRY -> checkChange(entry.getStateMachineLogEntry());
+                case CONFIGURATIONENTRY -> checkMembers(entry.getConfigurationEntry());
+                case METADATAENTRY -> require(entry.getMetadataEntry().getCommitIndex() < entry.getIndex(), "index");
+                case LOGENTRYBODY_NOT_SET -> throw new IOException("the Raft message has an empty entry");
+            }
+        }
+    }
+
+    private void checkChange(StateMachineLogEntryProto change) throws IOException {
+        RaftMessages.checkClientId(change.getClientId());
+        require(!change.hasStateMachineEntry() && change.getType() == StateMachineLogEntryProto.Type.WRITE, "entry");
+        var entry = ControlEntry.parseFrom(parsable(ControlEntry.getDescriptor(), change.getLogData()));
+        require(!StateLimits.addsData(entry) || StateLimits.invalidField(entry).isEmpty(), "entry");
+    }
+
+    private ByteBuffer parsable(Descriptor type, ByteString bytes) throws IOException {
+        require(StateLimits.parsedBytes(type, bytes.asReadOnlyByteBuffer()) <= limits.parsedBytesMax(), "content");
+        return bytes.asReadOnlyByteBuffer();
+    }
+
+    private static void checkMembers(RaftConfigurationProto members) throws IOException {
+        require(
+                members.getPeersCount() > 0 && members.getListenersCount() + members.getOldListenersCount() == 0,
+                "list of members");
+        RaftMessages.checkMembers(members.getPeersList());
+        RaftMessages.checkMembers(members.getOldPeersList());
+    }
+
+    /// Only earlier entries count, so that a new leader can always replace entries that were never committed.
+    private boolean hasRoomFor(List<LogEntryProto> entries) throws IOException {
+        unappliedBytes.headMap(division().getInfo().getLastAppliedIndex(), true).clear();
+        long earlierBytes = unappliedBytes.headMap(entries.getFirst().getIndex()).values().stream()
+                .mapToLong(Integer::longValue)
+                .sum();
+        return earlierBytes <= limits.heapBytes() / 2
+                && changes.hasRoom()
+                && (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry) || memberLists.hasRoom());
+    }
+
+    private void charge(LogEntryProto entry) {
+        unappliedBytes.put(entry.getIndex(), UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize());
+        if (entry.hasStateMachineLogEntry()) {
+            changes.add(entry.getStateMachineLogEntry().getLogData().size());
+        } else if (entry.hasConfigurationEntry()) {
+            memberLists.add(entry.getSerializedSize());
+        }
+    }
+
+    synchronized InstallSnapshotReplyProto install(ByteBuffer bytes) throws IOException {
+        var request = RaftMessages.parse(InstallSnapshotRequestProto.getDefaultInstance(), bytes);
+        RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
+        var members = request.getLastRaftConfigurationLogEntryProto();
+        checkMembers(members.getConfigurationEntry());
+        checkState(fileOf(request));
+        if (!memberLists.hasRoom() || division().getStateMachine().getLifeCycleState() != LifeCycle.State.RUNNING) {
+            throw new IOException("this sentinel cannot take another snapshot yet");
+        }
+        var reply = server.installSnapshot(request);
+        memberLists.add(members.getSerializedSize());
+        return reply;
+    }
+
+    /// A snapshot is one file, and always fits one request. Ratis makes paths of the file's name and the request's id.
+    private static ByteString fileOf(InstallSnapshotRequestProto request) throws IOException {
+        var snapshot = request.getSnapshotChunk();
+        var last = snapshot.getTermIndex();
+        RaftMessages.checkCounter(last.getIndex());
+        require(last.getTerm() > 0 && last.getTerm() <= request.getLeaderTerm(), "term");
+        require(snapshot.getDone() && snapshot.getFileChunksCount() == 1, "snapshot");
+        var file = snapshot.getFileChunks(0);
+        var name = "sm/" + SimpleStateMachineStorage.getSnapshotFileName(last.getTerm(), last.getIndex());
+        require(
+                snapshot.getRequestId().matches("[0-9a-f-]{36}")
+                        && file.getFilename().equals(name),
+                "file name");
+        var digest = MD5FileUtil.newMD5();
+        digest.update(file.getData().asReadOnlyByteBuffer());
+        boolean isIntact = file.getFileDigest().equals(ByteString.copyFrom(digest.digest()));
+        require(file.getDone() && file.getOffset() == 0 && isIntact, "snapshot");
+        return file.getData();
+    }
+
+    private void checkState(ByteString file) throws IOException {
+        var next = ControlSnapshot.parseFrom(parsable(ControlSnapshot.getDescriptor(), file));
+        var refusal = StateLimits.invalidField(next)
+                .or(() -> limits.overload(state.get().snapshot(), next));
+        if (refusal.isPresent()) {
+            throw new IOException(refusal.get());
+        }
+    }
+
+    private RaftServer.Division division() throws IOException {
+        return server.getDivision(RaftInstance.GROUP);
+    }
+}

@@ -1,0 +1,40 @@
+package io.redpoll.sentinel.raft;
+
+import io.redpoll.sentinel.state.StateLimits;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
+
+/// Limits the Raft ids that other processes can introduce. Ratis keeps each id that it has ever seen until the
+/// process ends, and metrics for each follower. Safe for any thread.
+final class RaftIds {
+    static final RaftIds PROCESS = new RaftIds(StateLimits.PROCESS.heapBytes() / 4);
+
+    private final Set<String> known = new HashSet<>();
+    private long availableBytes;
+
+    RaftIds(long bytesMax) {
+        availableBytes = bytesMax;
+    }
+
+    /// Adds an id that Ratis already has, even beyond the limit.
+    synchronized void add(String id) {
+        if (known.add(id)) {
+            availableBytes -= 2048 + 16L * id.length();
+        }
+    }
+
+    /// Must be called before Ratis gets an id from another process.
+    ///
+    /// @throws IOException if the id is invalid, or if it is new and there are too many
+    synchronized void admit(String id) throws IOException {
+        if (known.contains(id)) {
+            return;
+        }
+        RaftMessages.require(!id.isEmpty() && id.length() <= StateLimits.TEXT_LENGTH_MAX, "id");
+        if (availableBytes <= 0) {
+            throw new IOException("a sentinel has met too many others, and must be restarted to meet a new one");
+        }
+        add(id);
+    }
+}

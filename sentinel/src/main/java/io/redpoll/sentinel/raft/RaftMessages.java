@@ -1,0 +1,155 @@
+package io.redpoll.sentinel.raft;
+
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.Descriptors.DescriptorValidationException;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import io.redpoll.sentinel.state.StateLimits;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.List;
+import org.apache.ratis.client.impl.ClientProtoUtils;
+import org.apache.ratis.proto.RaftProtos;
+import org.apache.ratis.proto.RaftProtos.RaftClientReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.DiscardUnknownFieldsParser;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
+
+/// Parses and checks the messages of Ratis, which trusts its peers completely. Each method throws an [IOException]
+/// for a message that no sentinel sends.
+final class RaftMessages {
+    /// The heap for a message without entries of the log. It may have two lists of members.
+    private static final int PARSED_BYTES_MAX = 128 << 10;
+
+    /// A message of this length cannot exceed that.
+    private static final int UNCHECKED_BYTES_MAX = 2 << 10;
+
+    /// Terms and indexes may exceed the time in milliseconds by this much. With a fixed limit, a forged term at the
+    /// limit would prevent all further elections.
+    private static final long COUNTER_LEAD_MAX = 1L << 50;
+
+    private RaftMessages() {}
+
+    /// The types of Ratis for our version of protobuf. Loaded only for the first large message.
+    private static final class Types {
+        static final FileDescriptor ALL = load();
+
+        private static FileDescriptor load() {
+            try {
+                var file = FileDescriptorProto.parseFrom(
+                        RaftProtos.getDescriptor().toProto().toByteArray());
+                return FileDescriptor.buildFrom(file, new FileDescriptor[0]);
+            } catch (IOException | DescriptorValidationException impossible) {
+                throw new AssertionError(impossible);
+            }
+        }
+    }
+
+    static <M extends Message> M parse(M type, ByteBuffer bytes) throws IOException {
+        return parse(type, bytes, PARSED_BYTES_MAX);
+    }
+
+    /// Drops unknown fields.
+    @SuppressWarnings("unchecked") // a parser returns its own type
+    static <M extends Message> M parse(M type, ByteBuffer bytes, long parsedBytesMax) throws IOException {
+        if (bytes.remaining() > UNCHECKED_BYTES_MAX) {
+            var descriptor =
+                    Types.ALL.findMessageTypeByName(type.getDescriptorForType().getName());
+            require(StateLimits.parsedBytes(descriptor, bytes.duplicate()) <= parsedBytesMax, "size");
+        }
+        return (M) DiscardUnknownFieldsParser.wrap(type.getParserForType()).parseFrom(bytes);
+    }
+
+    /// Parses the reply to a client's request. Drops stack traces and causes, which Ratis would deserialize as Java
+    /// objects of any class and size.
+    static RaftClientReply clientReply(ByteBuffer bytes) throws IOException {
+        var reply = parse(RaftClientReplyProto.getDefaultInstance(), bytes).toBuilder()
+                .clearCommitInfos();
+        checkId(reply.getRpcReply().getReplyId());
+        switch (reply.getExceptionDetailsCase()) {
+            case NOTLEADEREXCEPTION -> {
+                var follower = reply.getNotLeaderExceptionBuilder().clearPeersInConf();
+                if (follower.hasSuggestedLeader()) {
+                    checkMembers(List.of(follower.getSuggestedLeader()));
+                }
+            }
+            case LEADERNOTREADYEXCEPTION ->
+                checkId(reply.getLeaderNotReadyException().getServerId().getPeerId());
+            case LEADERSTEPPINGDOWNEXCEPTION ->
+                reply.getLeaderSteppingDownExceptionBuilder().clearStackTrace().clearCause();
+            default -> reply.clearExceptionDetails();
+        }
+        try {
+            return ClientProtoUtils.toRaftClientReply(reply.build());
+        } catch (RuntimeException malformed) {
+            throw new IOException("the Raft reply is malformed", malformed);
+        }
+    }
+
+    static void checkClientHeader(RaftRpcRequestProto header) throws IOException {
+        require(
+                header.getRoutingTable().getRoutesCount() == 0
+                        && header.getRepliedCallIdsCount() == 0
+                        && header.getSpanContext().getSerializedSize() == 0,
+                "header");
+        require(header.getTimeoutMs() >= 0 && header.getTimeoutMs() <= GroupClient.REQUEST_MS_MAX, "timeout");
+        checkClientId(header.getRequestorId());
+        checkId(header.getReplyId());
+    }
+
+    static void checkClientId(ByteString uuid) throws IOException {
+        require(uuid.size() == 2 * Long.BYTES, "client id");
+    }
+
+    static void checkServerHeader(RaftRpcRequestProto header, long term) throws IOException {
+        checkCounter(term);
+        checkId(header.getRequestorId());
+        checkId(header.getReplyId());
+    }
+
+    static void checkServerReply(RaftRpcReplyProto header, long term) throws IOException {
+        checkCounter(term);
+        checkId(header.getReplyId());
+    }
+
+    /// Keeps a term or an index from overflowing.
+    static void checkCounter(long counter) throws IOException {
+        require(counter >= 0 && counter <= COUNTER_LEAD_MAX + System.currentTimeMillis(), "term or index");
+    }
+
+    static void checkMembers(List<RaftPeerProto> members) throws IOException {
+        if (members.size() > StateLimits.SENTINELS_MAX) {
+            throw new IOException("a group has at most " + StateLimits.SENTINELS_MAX + " sentinels");
+        }
+        var ids = new HashSet<ByteString>();
+        for (var member : members) {
+            boolean isVoter = !member.hasStartupRole() || member.getStartupRole() == RaftPeerRole.FOLLOWER;
+            boolean hasOneAddress = member.getAdminAddress().isEmpty()
+                    && member.getClientAddress().isEmpty()
+                    && member.getDataStreamAddress().isEmpty();
+            require(isVoter && hasOneAddress && member.getPriority() == 0 && ids.add(member.getId()), "member");
+            require(isAddress(member.getAddress()), "address");
+            checkId(member.getId());
+        }
+    }
+
+    private static boolean isAddress(String text) {
+        return text.matches(".*:[0-9]{1,5}") && Member.parse(text).isValid();
+    }
+
+    static void checkId(ByteString id) throws IOException {
+        require(id.isValidUtf8(), "id");
+        RaftIds.PROCESS.admit(id.toStringUtf8());
+    }
+
+    static void require(boolean isValid, String part) throws IOException {
+        if (!isValid) {
+            throw new IOException("the Raft message has an invalid " + part);
+        }
+    }
+}

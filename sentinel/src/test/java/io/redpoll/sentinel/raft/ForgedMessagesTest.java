@@ -1,0 +1,206 @@
+package io.redpoll.sentinel.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.ControlSnapshot;
+import io.redpoll.proto.rpc.SentinelEntry;
+import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
+import io.redpoll.testing.Await;
+import io.redpoll.testing.Ports;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.MetadataProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
+import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.MD5FileUtil;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Raft messages that no sentinel sends, to a member whose leader does not run.
+class ForgedMessagesTest {
+    private static final ByteString CLIENT = ClientId.randomId().toByteString();
+
+    private final Member self = new Member("127.0.0.1", Ports.take());
+    private final Member leader = new Member("127.0.0.1", 1);
+    private TestMember member;
+    private RaftTransport forger;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws IOException {
+        member = new TestMember(directory, self, List.of(self, leader));
+        forger = new RaftTransport(member::channel, 30_000);
+        forger.moved(self.founder());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        member.close();
+    }
+
+    @Test
+    void entriesThatWouldStopTheMemberAreRefused() throws Exception {
+        var withoutPort = members();
+        withoutPort.getConfigurationEntryBuilder().getPeersBuilder(0).setAddress("nowhere");
+        var withoutClient = change(GroupClient.noChange());
+        withoutClient.getStateMachineLogEntryBuilder().setClientId(ByteString.copyFromUtf8("x"));
+
+        assertRefused("empty entry", () -> append(0, LogEntryProto.newBuilder(), 0));
+        assertRefused("address", () -> append(0, withoutPort, 0));
+        assertRefused("client id", () -> append(0, withoutClient, 0));
+        assertRefused("size", () -> append(0, change(ControlEntry.newBuilder().setPart("x".repeat(600_000))), 0));
+
+        append(0, change(ControlEntry.newBuilder().setJoin(SentinelEntry.getDefaultInstance())), 0);
+        Await.until("it is applied", () -> member.group.state().sentinels().size() == 1);
+    }
+
+    @Test
+    void termsIdsAndSizesAreLimited() {
+        var vote = RequestVoteRequestProto.newBuilder().setServerRequest(header());
+        assertRefused(
+                "term",
+                () -> forger.requestVote(
+                        vote.clone().setCandidateTerm(Long.MAX_VALUE).build()));
+        vote.setServerRequest(header().setRequestorId(ByteString.copyFromUtf8("x".repeat(1_000))));
+        assertRefused("id", () -> forger.requestVote(vote.build()));
+        vote.setServerRequest(header().addAllRepliedCallIds(Collections.nCopies(100_000, 1L)));
+        assertRefused("size", () -> forger.requestVote(vote.build()));
+    }
+
+    @Test
+    void onlyAValidSnapshotIsInstalled() throws Exception {
+        var state = ControlSnapshot.newBuilder();
+        state.getMapBuilder().addSentinelsBuilder();
+        var valid = state.build().toByteArray();
+        state.getMapBuilder().addAllSentinels(Collections.nCopies(100, SentinelEntry.getDefaultInstance()));
+
+        assertRefused("content", () -> install(UUID.randomUUID().toString(), new byte[] {-1}));
+        assertRefused(
+                "64 sentinels",
+                () -> install(UUID.randomUUID().toString(), state.build().toByteArray()));
+        assertRefused("file name", () -> install("x/../../elsewhere", valid));
+
+        install(UUID.randomUUID().toString(), valid);
+        Await.until("it is loaded", () -> member.group.state().sentinels().size() == 1);
+    }
+
+    @Test
+    void stateDoesNotOutgrowTheLimits() throws Exception {
+        for (int i = 0; i <= StateLimits.SENTINELS_MAX; i++) {
+            append(
+                    i,
+                    change(ControlEntry.newBuilder()
+                            .setJoin(SentinelEntry.newBuilder().setId("s" + i).setPort(i))),
+                    i);
+        }
+        Await.until("it leaves the group", member.group::isRemoved);
+        assertEquals(StateLimits.SENTINELS_MAX, member.group.state().sentinels().size());
+    }
+
+    @Test
+    void entriesThatAreNeverCommittedAreLimited() throws Exception {
+        var server = member.group.division().getRaftServer();
+        var follower = new FollowerAdmission(
+                server, ControlState::empty, new EntryRate(1, MonotonicClock.SYSTEM), new StateLimits(1 << 10));
+        var entry = LogEntryProto.newBuilder()
+                .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(-1));
+        assertRefused("more entries", () -> {
+            for (int i = 0; i < 10; i++) {
+                follower.append(request(i, entry, -1).toByteString().asReadOnlyByteBuffer());
+            }
+        });
+    }
+
+    @Test
+    void groupWithoutMembersIsRefused() {
+        var arguments = SetConfigurationRequest.Arguments.newBuilder()
+                .setServersInNewConf(List.of())
+                .build();
+        var request = new SetConfigurationRequest(
+                ClientId.randomId(), self.founder().raftId(), RaftInstance.GROUP, 1, arguments);
+        assertRefused("list of members", () -> forger.send(request, 30_000));
+    }
+
+    private static void assertRefused(String reason, Executable request) {
+        var text = String.valueOf(assertThrows(IOException.class, request).getMessage());
+        assertTrue(text.contains(reason), text);
+    }
+
+    private void append(long index, LogEntryProto.Builder entry, long commitIndex) throws IOException {
+        assertTrue(forger.appendEntries(request(index, entry, commitIndex))
+                .getServerReply()
+                .getSuccess());
+    }
+
+    private AppendEntriesRequestProto request(long index, LogEntryProto.Builder entry, long commitIndex) {
+        var request = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(header())
+                .setLeaderTerm(1)
+                .setLeaderCommit(commitIndex)
+                .addEntries(entry.setTerm(1).setIndex(index));
+        if (index > 0) {
+            request.getPreviousLogBuilder().setTerm(1).setIndex(index - 1);
+        }
+        return request.build();
+    }
+
+    private void install(String id, byte[] file) throws IOException {
+        var request = InstallSnapshotRequestProto.newBuilder()
+                .setServerRequest(header())
+                .setLeaderTerm(1)
+                .setLastRaftConfigurationLogEntryProto(members());
+        request.getSnapshotChunkBuilder()
+                .setRequestId(id)
+                .setTermIndex(TermIndex.valueOf(1, 9).toProto())
+                .setDone(true)
+                .addFileChunksBuilder()
+                .setFilename("sm/snapshot.1_9")
+                .setData(ByteString.copyFrom(file))
+                .setFileDigest(ByteString.copyFrom(MD5FileUtil.newMD5().digest(file)))
+                .setDone(true);
+        assertTrue(forger.installSnapshot(request.build()).getServerReply().getSuccess());
+    }
+
+    private RaftRpcRequestProto.Builder header() {
+        return RaftRpcRequestProto.newBuilder()
+                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftInstance.GROUP.toByteString()))
+                .setRequestorId(leader.founder().raftId().toByteString())
+                .setReplyId(self.founder().raftId().toByteString());
+    }
+
+    private LogEntryProto.Builder members() {
+        return LogEntryProto.newBuilder()
+                .setConfigurationEntry(RaftConfigurationProto.newBuilder()
+                        .addPeers(leader.founder().toRaft().getRaftPeerProto())
+                        .addPeers(self.founder().toRaft().getRaftPeerProto()));
+    }
+
+    private static LogEntryProto.Builder change(ControlEntry.Builder entry) {
+        return LogEntryProto.newBuilder()
+                .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
+                        .setClientId(CLIENT)
+                        .setCallId(CallId.getAndIncrement())
+                        .setLogData(ByteString.copyFrom(entry.build().toByteArray())));
+    }
+}
