@@ -8,6 +8,7 @@ import io.redpoll.node.config.SentinelDirectives;
 import io.redpoll.node.config.Setting;
 import io.redpoll.node.config.Settings;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -105,6 +106,9 @@ public final class LocalSettings {
     }
 
     private boolean trySet(String name, String value) {
+        if (name.equals(ANNOUNCE_IP.name()) && !new Member(value, 1).isValid()) {
+            return false;
+        }
         try {
             (name.equals(LOGLEVEL) ? directives.config() : values).set(List.of(new Config.Assignment(name, value)));
             return true;

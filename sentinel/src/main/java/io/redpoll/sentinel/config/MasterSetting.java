@@ -78,14 +78,16 @@ public enum MasterSetting {
             case AUTH_USER -> settings.getAuthUser();
             case AUTH_PASS -> settings.getAuthPass();
             case CRASH_DETECTION ->
-                settings.getCrashDetection() == Settings.Choice.DEFAULT
-                        ? ""
-                        : settings.getCrashDetection().name().toLowerCase(Locale.ROOT);
+                switch (settings.getCrashDetection()) {
+                    case YES -> "yes";
+                    case NO -> "no";
+                    case DEFAULT, UNRECOGNIZED -> "";
+                };
         };
     }
 
     private static String text(int number) {
-        return number == 0 ? "" : Integer.toString(number);
+        return number <= 0 ? "" : Integer.toString(number);
     }
 
     String directive() {

@@ -6,12 +6,15 @@ import io.redpoll.node.config.ConfigWords;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +43,9 @@ public final class SentinelRewrite {
 
     /// After removals of this size, those of lines that are not in the file are forgotten.
     private static final int REMOVALS_BYTES_MAX = 256 << 10;
+
+    /// The limit for the lines about masters. A rewrite has several copies of the file on the heap.
+    private static final long DESCRIBED_CHARS_MAX = StateLimits.PROCESS.heapBytes() / 32;
 
     /// The directives that have several values but are not about a master.
     private static final Set<String> OF_NO_MASTER = Set.of("peers", "election-timeout", "create-cluster");
@@ -73,6 +79,10 @@ public final class SentinelRewrite {
     /// The keys that the file had when it was last read, and those that were then to be written.
     private final Set<List<String>> keysInFile = new HashSet<>();
 
+    /// The length of the lines about each master.
+    private final Map<String, Long> charsByMaster = new HashMap<>();
+
+    private long describedChars;
     private long removalsBytes;
 
     /// Held while the file is written, so that callers who only note a change never wait for the disk.
@@ -169,68 +179,103 @@ public final class SentinelRewrite {
         }
     }
 
-    /// How many keys and removed masters are noted.
-    synchronized int noteCount() {
-        return wanted.size() + removed.size();
-    }
-
     /// Notes that a master is no longer monitored. Its scripts and renamed commands stay, because they do not belong to
     /// the group.
     public synchronized void remove(String master) {
         removed.add(master);
         checksumsByMaster.remove(master);
+        describedChars -= charsByMaster.getOrDefault(master, 0L);
+        charsByMaster.remove(master);
         wanted.keySet().removeIf(key -> isAbout(key, master));
         countRemoval(master);
     }
 
     /// Notes the monitored masters as they are now. A master that the state lacks keeps its lines, because the state
-    /// may
-    /// be incomplete.
+    /// may be incomplete. So does one whose lines would be invalid or too long: the Raft log still has it.
     ///
     /// @param self the id of this sentinel
     public synchronized void describe(ControlState state, String self) {
         var others = state.sentinels().stream()
-                .filter(other -> !other.getId().equals(self) && !other.getInNode())
+                .filter(other -> !other.getId().equals(self) && !other.getInNode() && isPort(other.getPort()))
                 .map(other -> List.of(other.getHost(), Integer.toString(other.getPort()), other.getId()))
                 .toList();
         for (var shard : state.shards()) {
             var settings = state.settings(shard.name());
             // The settings follow the address in an entry of their own.
-            if (shard.plain() && settings.getQuorum() > 0 && !isSetElsewhere(MONITOR, shard.name())) {
-                describe(shard, settings);
-                setIfAny("known-sentinel", shard, others);
+            if (isWritable(shard) && settings.getQuorum() > 0 && !isSetElsewhere(MONITOR, shard.name())) {
+                describe(shard, settings, others);
             }
         }
     }
 
-    private void describe(Shard shard, Settings settings) {
+    private static boolean isWritable(Shard shard) {
+        return shard.plain()
+                && !shard.name().equals(ControlState.EVERY_SHARD)
+                && isPort(shard.master().getPort());
+    }
+
+    private static boolean isPort(int port) {
+        return port > 0 && port <= StateLimits.PORT_MAX;
+    }
+
+    private void describe(Shard shard, Settings settings, List<List<String>> sentinels) {
         var name = shard.name();
         var host = shard.master().getHost();
         var port = Integer.toString(shard.master().getPort());
         var checksums = new ArrayList<>(List.of(checksum(name, MONITOR, host + " " + port)));
-        set(List.of(SENTINEL, MONITOR, name), List.of(host, port, Integer.toString(settings.getQuorum())));
+        var byDirective = new LinkedHashMap<String, List<List<String>>>();
+        byDirective.put(MONITOR, List.of(List.of(host, port, Integer.toString(settings.getQuorum()))));
         for (var setting : MasterSetting.values()) {
             var value = setting.get(settings);
             boolean hasLine = !value.isEmpty() && setting != MasterSetting.QUORUM;
-            set(List.of(SENTINEL, setting.directive(), name), hasLine ? List.of(value) : List.of());
+            byDirective.put(setting.directive(), hasLine ? List.of(List.of(value)) : List.of());
             if (!value.isEmpty() && !isSetElsewhere(setting.directive(), name)) {
                 checksums.add(checksum(name, setting.directive(), value));
             }
         }
-        checksumsByMaster.put(name, checksums);
-        setIfAny(
-                "known-replica",
-                shard,
-                shard.replicas().stream()
-                        .map(replica -> List.of(replica.getHost(), Integer.toString(replica.getPort())))
-                        .toList());
+        var replicas = shard.replicas().stream()
+                .filter(replica -> isPort(replica.getPort()))
+                .map(replica -> List.of(replica.getHost(), Integer.toString(replica.getPort())))
+                .toList();
+        byDirective.compute("known-replica", (directive, _) -> orPresent(directive, name, replicas));
+        byDirective.compute("known-sentinel", (directive, _) -> orPresent(directive, name, sentinels));
+        if (tryReserve(name, byDirective.values())) {
+            byDirective.forEach((directive, lines) -> setLines(List.of(SENTINEL, directive, name), lines));
+            checksumsByMaster.put(name, checksums);
+        }
     }
 
     /// Keeps the present lines until the group has found something, because they are hints for finding it.
-    private void setIfAny(String directive, Shard shard, List<List<String>> lines) {
-        if (!lines.isEmpty()) {
-            setLines(List.of(SENTINEL, directive, shard.name()), lines);
+    private @Nullable List<List<String>> orPresent(String directive, String master, List<List<String>> lines) {
+        return lines.isEmpty() ? wanted.get(List.of(SENTINEL, directive, master)) : lines;
+    }
+
+    /// Returns false if the lines of a master do not fit.
+    private boolean tryReserve(String master, Collection<List<List<String>>> directives) {
+        long keyChars = 32 + writtenLength(master);
+        long chars = 0;
+        for (var lines : directives) {
+            chars += keyChars * Math.max(1, lines.size());
+            chars += lines.stream()
+                    .flatMap(List::stream)
+                    .mapToLong(SentinelRewrite::writtenLength)
+                    .sum();
         }
+        long total = describedChars - charsByMaster.getOrDefault(master, 0L) + chars;
+        if (total > DESCRIBED_CHARS_MAX) {
+            return false;
+        }
+        describedChars = total;
+        charsByMaster.put(master, chars);
+        return true;
+    }
+
+    private static long writtenLength(String word) {
+        return word.length()
+                + 3
+                        * word.chars()
+                                .filter(c -> c < ' ' || c > '~' || c == '"' || c == '\\')
+                                .count();
     }
 
     /// Replaces the file, unless that would change nothing or there is no file.

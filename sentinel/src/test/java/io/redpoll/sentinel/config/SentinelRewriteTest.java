@@ -2,16 +2,21 @@ package io.redpoll.sentinel.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.ConfigLines;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.Monitor;
+import io.redpoll.proto.rpc.Monitored;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Settings;
+import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -59,9 +64,51 @@ class SentinelRewriteTest {
             file.set(List.of("user", "u" + i), List.of());
             file.remove("m" + i);
         }
-        assertTrue(file.noteCount() < 2_500);
+        var forgotten = List.of("user u0 on", "sentinel monitor m0 h 1 1");
+        Files.write(path, forgotten, StandardOpenOption.APPEND);
         file.write();
-        assertEquals(List.of("port 1"), Files.readAllLines(path));
+        assertEquals(List.of("port 1", forgotten.getFirst(), forgotten.getLast()), Files.readAllLines(path));
+    }
+
+    @Test
+    void invalidValuesAreNotWritten() throws Exception {
+        var state = ControlSnapshot.newBuilder();
+        addMaster(state, "*", 1);
+        addMaster(state, "portless", 0);
+        addMaster(state, "m", 1).getShardBuilder().addReplicas("unknown");
+        state.getSettingsBuilder(2).getCurrentBuilder().setDownAfterMs(-1).setCrashDetectionValue(9);
+
+        var config =
+                new SentinelFile().read(ConfigLines.of(List.of(written(state).toString())));
+        assertEquals(
+                List.of("m"),
+                config.masters().stream().map(MasterDirectives::name).toList());
+    }
+
+    @Test
+    void masterWithTooManyLinesIsNotWritten() throws Exception {
+        var state = ControlSnapshot.newBuilder();
+        addMaster(state, "m", 1);
+        var host = "\0".repeat(10_000);
+        for (long chars = 0; chars <= StateLimits.PROCESS.heapBytes() / 32; chars += 4L * host.length()) {
+            state.getMapBuilder().addSentinelsBuilder().setHost(host).setPort(1);
+        }
+        assertEquals(0, Files.size(written(state)));
+    }
+
+    private static Monitored.Builder addMaster(ControlSnapshot.Builder state, String name, int port) {
+        state.addSettingsBuilder().setName(name).setCurrent(SETTINGS);
+        return state.addMonitoredBuilder()
+                .setShard(ShardEntry.newBuilder().setName(name))
+                .addNodes(NodeEntry.newBuilder().setHost("h").setPort(port));
+    }
+
+    private Path written(ControlSnapshot.Builder state) throws Exception {
+        var path = Files.createFile(directory.resolve("sentinel.conf"));
+        var file = new SentinelRewrite(ConfigLines.of(List.of(path.toString())));
+        file.describe(new ControlState(state.build()), "self");
+        file.write();
+        return path;
     }
 
     /// The lines of a file after a state with the masters `one` and `two` was written into it.
