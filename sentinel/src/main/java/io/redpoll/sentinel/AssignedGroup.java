@@ -14,6 +14,7 @@ import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -144,6 +145,14 @@ record AssignedGroup(Member self, List<Member> others) {
                     .map(peer -> Peer.of(peer).member())
                     .filter(member -> !member.equals(self))
                     .toList();
+            if (others.isEmpty()
+                    || others.size() > StateLimits.SENTINELS_MAX
+                    || !others.stream().allMatch(Member::isValid)) {
+                replies.onError(Status.INVALID_ARGUMENT
+                        .withDescription("the request has no address, too many, or an invalid one")
+                        .asRuntimeException());
+                return;
+            }
             try {
                 assignment.to(others);
                 replies.onNext(EnterReply.getDefaultInstance());

@@ -1,12 +1,26 @@
 package io.redpoll.sentinel;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.rpc.AttachmentGrpc;
+import io.redpoll.proto.rpc.EnterRequest;
+import io.redpoll.proto.rpc.GroupPeer;
+import io.redpoll.proto.rpc.ReleaseRequest;
 import io.redpoll.sentinel.config.SentinelConfig;
+import io.redpoll.sentinel.event.Events;
+import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.sentinel.raft.Member;
+import io.redpoll.testing.Await;
+import io.redpoll.testing.Ports;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,5 +50,30 @@ class AssignedGroupTest {
     void attachedSentinelLooksForOthersAtAllTheirAddresses() throws Exception {
         var attached = new AssignedGroup(FORMER, List.of(OTHER)).movedTo(config());
         assertEquals(new AssignedGroup(PRESENT, List.of(OTHER, MOVED)), attached);
+    }
+
+    @Test
+    void addressThatCouldNotBeReadAgainIsNotSaved() throws Exception {
+        var self = new Member("127.0.0.1", Ports.take());
+        var channel = PeerChannels.anonymous().to(self.host(), self.port()).build();
+        try (var port = new PeerPort(self)) {
+            var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));
+            var waiting =
+                    new FutureTask<>(() -> new AssignedGroup(self, List.of()).await(directory, port.server(), events));
+            Thread.startVirtualThread(waiting);
+            var stub = AttachmentGrpc.newBlockingStub(channel);
+            Await.until(
+                    "it waits",
+                    () -> stub.release(ReleaseRequest.getDefaultInstance()).hasSelf());
+            var request = EnterRequest.newBuilder()
+                    .addOthers(GroupPeer.newBuilder().setHost("a\nb").setPort(1))
+                    .build();
+
+            assertThrows(StatusRuntimeException.class, () -> stub.enter(request));
+            assertNull(AssignedGroup.read(directory));
+            waiting.cancel(true);
+        } finally {
+            channel.shutdownNow();
+        }
     }
 }

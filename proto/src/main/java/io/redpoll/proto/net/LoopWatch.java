@@ -5,6 +5,7 @@ import io.redpoll.proto.time.MonotonicClock;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
@@ -34,8 +35,9 @@ public final class LoopWatch {
         this.halfBeganNs = clock.nowNs();
     }
 
-    /// Adds loops to be checked.
+    /// Adds loops to be checked, and forgets those that have ended.
     public void add(Iterable<? extends Executor> more) {
+        loops.removeIf(loop -> loop.executor instanceof ExecutorService service && service.isShutdown());
         more.forEach(loop -> loops.add(new Loop(loop)));
     }
 

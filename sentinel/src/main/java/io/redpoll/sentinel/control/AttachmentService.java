@@ -50,7 +50,8 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
         if (start == null) {
             reply.setRefusal("this sentinel belongs to a node, or is starting");
         } else if (request.getGroupCount() > StateLimits.SENTINELS_MAX
-                || StateLimits.invalidField(request).isPresent()) {
+                || StateLimits.invalidField(request).isPresent()
+                || !new Member(request.getAskedHost(), 1).isValid()) {
             reply.setRefusal("the request has too many addresses, or an invalid one");
         } else if (isInUse() && !isRemoved(request)) {
             reply.setRefusal("this sentinel watches masters already");
