@@ -6,9 +6,11 @@ import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.proto.rpc.LocationRequest;
 import io.redpoll.sentinel.channel.RpcChannels;
+import io.redpoll.sentinel.discovery.GroupView;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
+import io.redpoll.sentinel.state.ControlState;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -108,8 +110,9 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
         return this.<Peer>ask(other -> {
                     try {
                         return Optional.of(Peer.of(channels.peer(other.host(), other.port(), ANSWER_MS_MAX)
-                                .location(request)
-                                .getSelf()));
+                                        .location(request)
+                                        .getSelf()))
+                                .filter(Peer::isValid);
                     } catch (StatusRuntimeException unanswered) {
                         return Optional.empty();
                     }
@@ -156,8 +159,8 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
 
     private Optional<GroupReply> reply(Member other, int timeoutMs, Runnable onTimeout) {
         try {
-            return Optional.of(
-                    channels.peer(other.host(), other.port(), timeoutMs).group(GroupRequest.getDefaultInstance()));
+            var reply = channels.peer(other.host(), other.port(), timeoutMs).group(GroupRequest.getDefaultInstance());
+            return Optional.of(GroupView.ofReply(reply, ControlState.empty()).reply());
         } catch (StatusRuntimeException unanswered) {
             if (PeerErrors.isTimeout(unanswered)) {
                 onTimeout.run();

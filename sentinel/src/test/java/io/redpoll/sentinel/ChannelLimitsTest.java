@@ -1,17 +1,23 @@
 package io.redpoll.sentinel;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.StatusRuntimeException;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.proto.rpc.Monitor;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.channel.RpcChannels;
+import io.redpoll.sentinel.discovery.GroupView;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Ports;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -47,6 +53,16 @@ class ChannelLimitsTest {
         }
         assertTrue(ofStranger.isShutdown());
         assertFalse(ofMaster.isShutdown());
+    }
+
+    @Test
+    void littleOfAnotherGroupIsKept() {
+        var own = state();
+        var reply = GroupReply.newBuilder()
+                .addAllMonitored(Collections.nCopies(1_000, own.snapshot().getMonitored(0)));
+        assertEquals(1, GroupView.ofReply(reply.build(), own).reply().getMonitoredCount());
+        var large = reply.setSentinelId("x".repeat(100_000)).build();
+        assertThrows(StatusRuntimeException.class, () -> GroupView.ofReply(large, own));
     }
 
     private ControlState state() {

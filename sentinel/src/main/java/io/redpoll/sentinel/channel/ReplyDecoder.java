@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.CorruptedFrameException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -13,6 +14,9 @@ final class ReplyDecoder extends ByteToMessageDecoder {
     /// Enough for the INFO of a master with hundreds of replicas. The last INFO of each node is kept.
     private static final int BYTES_MAX = 64 << 10;
 
+    /// Unlike UTF-8, it never takes two bytes of heap for one.
+    private static final Charset CHARSET = StandardCharsets.ISO_8859_1;
+
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> replies) {
         int start = in.readerIndex();
@@ -21,14 +25,14 @@ final class ReplyDecoder extends ByteToMessageDecoder {
             bound(in.readableBytes());
             return;
         }
-        var line = in.toString(start, end - start, StandardCharsets.UTF_8).stripTrailing();
+        var line = in.toString(start, bound(end - start), CHARSET).stripTrailing();
         int after = end + 1;
         if (line.startsWith("$") && !line.equals("$-1")) {
             int length = bound(parse(line.substring(1)));
             if (in.writerIndex() - after < length + 2) {
                 return;
             }
-            line = in.toString(after, length, StandardCharsets.UTF_8);
+            line = in.toString(after, length, CHARSET);
             after += length + 2;
         }
         in.readerIndex(after);

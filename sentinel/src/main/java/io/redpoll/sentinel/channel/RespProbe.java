@@ -130,7 +130,8 @@ final class RespProbe implements Probe {
         }
 
         private void send(byte[] command) {
-            if (channel != null) {
+            // A server may reply without reading. The request then times out.
+            if (channel != null && channel.isWritable()) {
                 channel.writeAndFlush(Unpooled.wrappedBuffer(command), channel.voidPromise());
             }
         }

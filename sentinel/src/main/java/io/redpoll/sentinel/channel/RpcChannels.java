@@ -73,6 +73,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// The limit for a node's replies that have no map. A client can make a sentinel monitor any server.
     private static final int REPLY_BYTES_MAX = 16 << 10;
 
+    /// The unsent requests of a probe from which its stream is not ready.
+    private static final int UNSENT_BYTES_MAX = 1 << 10;
+
     /// How many requests of one node for a lease, and how many for a hand-over, may be in progress.
     private static final int NODE_REQUESTS_MAX = 8;
 
@@ -165,7 +168,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     public PeersGrpc.PeersBlockingStub peer(String host, int port, int deadlineMs) {
-        return PeersGrpc.newBlockingStub(sentinel(host, port)).withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
+        return PeersGrpc.newBlockingStub(sentinel(host, port))
+                .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
+                .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
     /// Asks for the group at an address over a connection of its own, so that nothing stays of a forged address.
@@ -189,7 +194,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     public ControlGrpc.ControlBlockingStub control(String host, int port, int deadlineMs) {
-        return ControlGrpc.newBlockingStub(sentinel(host, port)).withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
+        return ControlGrpc.newBlockingStub(sentinel(host, port))
+                .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
+                .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
     /// The channel to another sentinel. It is closed by this object.
@@ -205,6 +212,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 () -> to(node, logins.at(shard.get())),
                 (channel, replies) -> ShardGrpc.newStub(channel)
                         .withMaxInboundMessageSize(REPLY_BYTES_MAX)
+                        .withOnReadyThreshold(UNSENT_BYTES_MAX)
                         .withExecutor(this::onLoop)
                         .watch(replies),
                 () -> statusRequest(shard.get(), node),
@@ -294,8 +302,11 @@ public final class RpcChannels implements Probes, AutoCloseable {
     public Probe opinions(SentinelEntry sentinel, Probe.Listener<OpinionsReply> listener) {
         return new RpcProbe<>(
                 () -> sentinel(sentinel.getHost(), sentinel.getPort()),
-                (channel, replies) ->
-                        PeersGrpc.newStub(channel).withExecutor(this::onLoop).opinions(replies),
+                (channel, replies) -> PeersGrpc.newStub(channel)
+                        .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
+                        .withOnReadyThreshold(UNSENT_BYTES_MAX)
+                        .withExecutor(this::onLoop)
+                        .opinions(replies),
                 OpinionsRequest::getDefaultInstance,
                 listener);
     }

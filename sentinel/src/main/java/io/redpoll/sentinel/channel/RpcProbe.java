@@ -46,6 +46,9 @@ final class RpcProbe<Q, R> implements Probe {
         if (stream != null && !stream.channel.equals(channel)) {
             close(); // the login has changed
         }
+        if (stream != null && stream.call != null && !stream.call.isReady()) {
+            close(); // the peer replies without reading, so that the requests would pile up
+        }
         var open = stream;
         if (open == null) {
             open = new Stream(channel);

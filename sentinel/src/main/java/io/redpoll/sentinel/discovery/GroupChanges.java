@@ -40,7 +40,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
             group.startOutside(self.get().getId(), leader.peers());
             try {
                 enter(leader.peers());
-            } catch (IOException failed) {
+            } catch (IOException | RuntimeException failed) {
                 events.note("Cannot enter the group of " + leader.self().member() + ", starting a group of one: "
                         + failed.getMessage());
                 found(masters);

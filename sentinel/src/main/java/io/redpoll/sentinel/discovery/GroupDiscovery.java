@@ -14,6 +14,7 @@ import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -38,6 +39,7 @@ public final class GroupDiscovery implements AutoCloseable {
     private static final int ELECTIONS_MAX = 3;
 
     private static final int WARNINGS_MAX = 64;
+    private static final int WARNING_LENGTH_MAX = 1 << 10;
 
     private final String id;
     private final ControlGroup group;
@@ -120,6 +122,10 @@ public final class GroupDiscovery implements AutoCloseable {
                 .filter(answer -> !answer.sentinelId().equals(id) && answer.size() > 0 && !answer.lists(own.self()))
                 .filter(answer -> state.monitorsAnyOf(answer.reply().getMonitoredList()))
                 .filter(answer -> !(state.hasCluster() && answer.reply().getHasCluster()))
+                .sorted(Comparator.comparing(GroupView::leads)
+                        .thenComparingInt(GroupView::size)
+                        .reversed())
+                .limit(HelloChannels.SENDERS_MAX)
                 .toList();
         long patienceNs = TimeUnit.MILLISECONDS.toNanos(
                 (long) ELECTIONS_MAX * group.timing().electionMsMax());
@@ -142,7 +148,7 @@ public final class GroupDiscovery implements AutoCloseable {
         addresses.addAll(senders);
         others.forEach(other -> addresses.add(other.self().member()));
         addresses.remove(group.self());
-        var survey = Survey.of(addresses, channels);
+        var survey = Survey.of(addresses, group.state(), channels);
         survey.failures().forEach((address, failure) -> {
             // A sentinel that is starting replies with UNAVAILABLE itself, without a cause.
             boolean isUnreachable =
@@ -157,7 +163,7 @@ public final class GroupDiscovery implements AutoCloseable {
                 .filter(leader -> !addresses.contains(leader))
                 .toList();
         var answers = new ArrayList<>(survey.answers());
-        answers.addAll(Survey.of(leaders, channels).answers());
+        answers.addAll(Survey.of(leaders, group.state(), channels).answers());
         answers.stream()
                 .filter(answer -> members.stream().anyMatch(answer::is))
                 .forEach(answer -> group.moved(answer.self()));
@@ -192,7 +198,8 @@ public final class GroupDiscovery implements AutoCloseable {
     }
 
     /// Logs each text once. The number is limited, because anybody can forge hello messages.
-    private synchronized void warn(String text) {
+    private synchronized void warn(String reason) {
+        var text = reason.substring(0, Math.min(reason.length(), WARNING_LENGTH_MAX));
         lastWarning = text;
         if (warnings.size() < WARNINGS_MAX && warnings.add(text)) {
             events.note(text);

@@ -1,12 +1,18 @@
 package io.redpoll.sentinel.discovery;
 
+import io.grpc.Status;
 import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Peer;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
 import java.util.List;
 
 /// What one sentinel says about itself and its group.
 public record GroupView(GroupReply reply) {
+    /// The heap for a reply without its masters.
+    private static final int PARSED_BYTES_MAX = 32 << 10;
+
     /// The view of this sentinel.
     public static GroupView of(String sentinelId, ControlGroup group) {
         var state = group.state();
@@ -21,6 +27,23 @@ public record GroupView(GroupReply reply) {
         }
         group.leaderAsPeer().ifPresent(leader -> reply.setLeader(leader.toWire()));
         return new GroupView(reply.build());
+    }
+
+    /// Returns a reply with only one of its masters, so that many replies can be kept.
+    ///
+    /// @param own the master that stays is one that this state has, too
+    /// @throws StatusRuntimeException if no sentinel would send the reply
+    public static GroupView ofReply(GroupReply reply, ControlState own) {
+        var kept = reply.toBuilder().clearMonitored();
+        if (reply.getPeersCount() > StateLimits.SENTINELS_MAX
+                || StateLimits.parsedBytes(kept.build()) > PARSED_BYTES_MAX
+                || !reply.getPeersList().stream().map(Peer::of).allMatch(Peer::isValid)) {
+            throw Status.INTERNAL
+                    .withDescription("its reply is too large or invalid")
+                    .asRuntimeException();
+        }
+        own.firstMonitoredOf(reply.getMonitoredList()).ifPresent(kept::addMonitored);
+        return new GroupView(kept.build());
     }
 
     String sentinelId() {

@@ -5,6 +5,7 @@ import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
+import io.redpoll.sentinel.state.ControlState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -21,15 +22,18 @@ record Survey(List<GroupView> answers, Map<Member, StatusRuntimeException> failu
     static final int ANSWER_MS_MAX = 2_000;
 
     /// Asks, and waits for all replies.
-    static Survey of(Collection<Member> addresses, RpcChannels channels) {
+    ///
+    /// @param own an answer keeps only a master that this state has, too
+    static Survey of(Collection<Member> addresses, ControlState own, RpcChannels channels) {
         var answers = new ConcurrentLinkedQueue<GroupView>();
         var failures = new ConcurrentHashMap<Member, StatusRuntimeException>();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (var address : Set.copyOf(addresses)) {
                 threads.execute(() -> {
                     try {
-                        answers.add(new GroupView(channels.askForGroup(
-                                address.host(), address.port(), GroupRequest.getDefaultInstance(), ANSWER_MS_MAX)));
+                        var reply = channels.askForGroup(
+                                address.host(), address.port(), GroupRequest.getDefaultInstance(), ANSWER_MS_MAX);
+                        answers.add(GroupView.ofReply(reply, own));
                     } catch (StatusRuntimeException unanswered) {
                         failures.put(address, unanswered);
                     }
@@ -46,6 +50,7 @@ record Survey(List<GroupView> answers, Map<Member, StatusRuntimeException> failu
                         .map(Peer::member)
                         .filter(address -> !address.equals(self.member()))
                         .toList(),
+                ControlState.empty(),
                 channels);
     }
 

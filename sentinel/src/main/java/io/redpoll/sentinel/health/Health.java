@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -111,7 +112,7 @@ public final class Health implements AutoCloseable {
         this.clock = clock;
         this.onNews = onNews;
         this.time = new SuspendAwareClock(clock);
-        this.opinions = new Opinions(clock, time, probes, onNews);
+        this.opinions = new Opinions(clock, time, probes, onNews, this::ownKey);
         this.startedAtNs = clock.nowNs();
     }
 
@@ -391,6 +392,10 @@ public final class Health implements AutoCloseable {
                 .filter(entry -> entry.getValue().objectivelyDown)
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
+    }
+
+    private Optional<String> ownKey(String key) {
+        return Optional.ofNullable(nodes.get(key)).map(watched -> key(watched.node()));
     }
 
     private static String key(NodeEntry node) {

@@ -7,9 +7,12 @@ import io.redpoll.sentinel.channel.Probes;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Which nodes are down according to the other sentinels. The event loop sends the requests; any thread may read the
@@ -22,6 +25,7 @@ final class Opinions implements AutoCloseable {
     private final SuspendAwareClock time;
     private final Probes probes;
     private final Runnable onBreak;
+    private final Function<String, Optional<String>> ownKey;
     private final Map<SentinelEntry, Other> others = new ConcurrentHashMap<>();
 
     private final class Other {
@@ -34,7 +38,10 @@ final class Opinions implements AutoCloseable {
         }
 
         private boolean heard(OpinionsReply reply) {
-            last = new Opinion(Set.copyOf(reply.getDownList()), heartbeat.askedAtNs());
+            var down = reply.getDownList().stream()
+                    .flatMap(node -> ownKey.apply(node).stream())
+                    .collect(Collectors.toSet());
+            last = new Opinion(down, heartbeat.askedAtNs());
             return true;
         }
     }
@@ -43,7 +50,15 @@ final class Opinions implements AutoCloseable {
     private record Opinion(Set<String> down, long askedAtNs) {}
 
     /// @param onBreak called when a connection fails, and when a sentinel has or may have crashed
-    Opinions(MonotonicClock clock, SuspendAwareClock time, Probes probes, Runnable onBreak) {
+    /// @param ownKey returns this sentinel's copy of a node's key, so that no text of a reply is kept; empty for a
+    ///     node that it does not monitor
+    Opinions(
+            MonotonicClock clock,
+            SuspendAwareClock time,
+            Probes probes,
+            Runnable onBreak,
+            Function<String, Optional<String>> ownKey) {
+        this.ownKey = ownKey;
         this.clock = clock;
         this.time = time;
         this.probes = probes;
