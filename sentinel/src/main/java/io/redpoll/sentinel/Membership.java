@@ -4,6 +4,7 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.channel.RpcChannels;
+import io.redpoll.sentinel.control.CoalescedTask;
 import io.redpoll.sentinel.discovery.GroupDiscovery;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
@@ -38,6 +39,7 @@ final class Membership implements StateListener, AutoCloseable {
     private final Runnable onStart;
     private final ControlPlane.Greeting onJoined;
     private final Thread thread = Thread.ofVirtual().name("membership").unstarted(this::run);
+    private final CoalescedTask introduction = new CoalescedTask("introduction", this::joinAgain);
 
     /// Released by each change of the state.
     private final Semaphore changes = new Semaphore(0);
@@ -349,7 +351,7 @@ final class Membership implements StateListener, AutoCloseable {
     public void applied(ControlState before, ControlState after, ControlEntry entry) {
         changes.release();
         if (entry.getPart().equals(self.get().getId())) {
-            Thread.ofVirtual().name("introduction").start(this::joinAgain);
+            introduction.request();
         }
     }
 

@@ -8,6 +8,7 @@ import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.config.NewClusterSize;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -83,9 +84,13 @@ public final class ClusterCreation implements Runnable {
         for (var member : group.members()) {
             if (!member.equals(group.self())) {
                 try {
-                    channels.peer(member.host(), member.port(), ANSWER_MS_MAX)
+                    channels
+                            .peer(member.host(), member.port(), ANSWER_MS_MAX)
                             .newNodes(NewNodesRequest.getDefaultInstance())
                             .getNodesList()
+                            .stream()
+                            .filter(UnknownNodes::isSmall)
+                            .limit(Math.max(0, 2 * StateLimits.PROCESS.nodesMax() - byId.size()))
                             .forEach(node -> byId.put(node.getId(), node));
                 } catch (StatusRuntimeException unanswered) {
                     // The nodes of a sentinel that does not answer will connect to another sentinel.

@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.control;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.MapChanges;
 import io.redpoll.proto.rpc.AdoptMap;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -12,14 +13,15 @@ import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
-import java.util.Comparator;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
 
 /// Restores the cluster map from the nodes, after all sentinels have lost their disks.
 ///
@@ -86,13 +88,14 @@ final class ClusterMapRecovery {
     }
 
     private void tryOnce(ClusterMap first) {
-        var maps = mapsOf(first.getNodesList());
-        var newest = maps.stream()
-                .max(Comparator.comparingLong(ClusterMap::getVersion))
-                .orElse(first);
-        long agreeing = maps.stream()
-                .filter(map -> essence(map).equals(essence(newest)))
-                .count();
+        var maps = new Tally();
+        try (var threads =
+                Executors.newFixedThreadPool(REQUESTS_MAX, Thread.ofVirtual().factory())) {
+            first.getNodesList()
+                    .forEach(node -> threads.execute(() -> mapOf(node).ifPresent(maps::add)));
+        }
+        var newest = maps.newestOr(first);
+        int agreeing = maps.count(newest);
         if (agreeing <= newest.getNodesCount() / 2) {
             warn("only " + agreeing + " of " + newest.getNodesCount() + " nodes have the newest one, version "
                     + newest.getVersion() + "; use cluster-cli adopt to accept it nevertheless");
@@ -127,13 +130,25 @@ final class ClusterMapRecovery {
         return essence.build();
     }
 
-    private List<ClusterMap> mapsOf(List<NodeEntry> nodes) {
-        var distinct = new HashMap<ClusterMap, ClusterMap>(); // most nodes have the same map
-        return nodes.stream()
-                .gather(Gatherers.mapConcurrent(REQUESTS_MAX, this::mapOf))
-                .flatMap(Optional::stream)
-                .map(map -> distinct.computeIfAbsent(map, _ -> map))
-                .toList();
+    /// Counts equal maps. Keeps only the newest one, because each node may send another large map.
+    private static final class Tally {
+        private final List<Integer> checksums = new ArrayList<>();
+        private @Nullable ClusterMap newest;
+
+        synchronized void add(ClusterMap map) {
+            checksums.add(MapChanges.checksum(essence(map)));
+            if (newest == null || map.getVersion() > newest.getVersion()) {
+                newest = map;
+            }
+        }
+
+        synchronized ClusterMap newestOr(ClusterMap other) {
+            return newest == null ? other : newest;
+        }
+
+        synchronized int count(ClusterMap map) {
+            return Collections.frequency(checksums, MapChanges.checksum(essence(map)));
+        }
     }
 
     private Optional<ClusterMap> mapOf(NodeEntry node) {

@@ -39,8 +39,6 @@ import java.util.function.Supplier;
 public final class ControlService extends ControlGrpc.ControlImplBase {
     private static final int HAND_OVER_MS_MAX = 15_000;
 
-    /// The announced node is kept for each call.
-    private static final int NODE_BYTES_MAX = 2 << 10;
     /// The part of the caller's deadline that is reserved for the reply.
     private static final int ANSWER_MS = 200;
 
@@ -96,7 +94,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         return new StreamObserver<>() {
             @Override
             public void onNext(Announcement announcement) {
-                if (announcement.getNode().getSerializedSize() > NODE_BYTES_MAX) {
+                if (!UnknownNodes.isSmall(announcement.getNode())) {
                     watcher.announced(announcement); // the node still needs the map
                     return;
                 }

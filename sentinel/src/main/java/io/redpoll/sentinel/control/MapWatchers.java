@@ -176,9 +176,9 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     final class Watcher {
         private final ServerCallStreamObserver<MapUpdate> call;
 
-        /// The map that the node has; null if it is not known.
+        /// The map that the node has; empty if it is not known. Each node that stops reading may have another one.
         @GuardedBy("this")
-        private @Nullable Version known;
+        private SoftReference<Version> known = new SoftReference<>(null);
 
         @GuardedBy("this")
         private boolean isAnnounced;
@@ -204,7 +204,8 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                         .flatMap(version -> Stream.ofNullable(version.get()))
                         .filter(version -> version.isKnownTo(announcement))
                         .findFirst()
-                        .orElse(null);
+                        .map(SoftReference::new)
+                        .orElse(known);
                 watchers.add(this);
             }
             if (isStarted.compareAndSet(false, true)) {
@@ -223,7 +224,8 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         }
 
         private synchronized boolean isBehind() {
-            return !isGreeted || known == null || known.serial != newest.serial;
+            var version = known.get();
+            return !isGreeted || version == null || version.serial != newest.serial;
         }
 
         private synchronized void send(boolean isLed) {
@@ -231,11 +233,11 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                 return;
             }
             var now = newest;
-            call.onNext(now.updateFrom(known).toBuilder()
+            call.onNext(now.updateFrom(known.get()).toBuilder()
                     .setSentinelId(isGreeted ? "" : id)
                     .setHasLeader(isLed)
                     .build());
-            known = now;
+            known = new SoftReference<>(now);
             isGreeted = true;
         }
 

@@ -33,7 +33,7 @@ final class NewShards {
                 .forEach(node -> {
                     if (!node.hasShard()) {
                         free.add(node);
-                    } else if (node.getShard() < size.shards()) {
+                    } else if (node.getShard() >= 0 && node.getShard() < size.shards()) {
                         nodesOfShard.get(node.getShard()).add(node);
                     }
                 });

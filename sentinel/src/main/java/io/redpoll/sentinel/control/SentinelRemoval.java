@@ -21,6 +21,7 @@ public final class SentinelRemoval implements StateListener {
     private final ControlGroup group;
     private final String self;
     private final Events events;
+    private final CoalescedTask removal = new CoalescedTask("surplus sentinels", this::remove);
 
     /// @param self the id of this sentinel
     public SentinelRemoval(ControlGroup group, String self, Events events) {
@@ -31,10 +32,13 @@ public final class SentinelRemoval implements StateListener {
 
     @Override
     public void applied(ControlState before, ControlState after, ControlEntry entry) {
-        var kept = kept(after.map());
-        if (!kept.isEmpty() && kept.getFirst().getId().equals(self)) {
-            Thread.ofVirtual().name("surplus sentinels").start(() -> remove(kept));
+        if (isFirstOf(kept(after.map()))) {
+            removal.request();
         }
+    }
+
+    private boolean isFirstOf(List<SentinelEntry> kept) {
+        return !kept.isEmpty() && kept.getFirst().getId().equals(self);
     }
 
     /// The sentinels to keep. The first one removes the others. Empty if there is nothing to remove.
@@ -63,7 +67,11 @@ public final class SentinelRemoval implements StateListener {
                                 .noneMatch(node -> node.getId().equals(sentinel.getId())));
     }
 
-    private void remove(List<SentinelEntry> kept) {
+    private void remove() {
+        var kept = kept(group.state().map());
+        if (!isFirstOf(kept)) {
+            return;
+        }
         try {
             group.keepOnly(kept.stream()
                     .map(sentinel -> new Member(sentinel.getHost(), sentinel.getPort()))

@@ -7,6 +7,7 @@ import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.StateListener;
 import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// has started. Safe for any thread.
 final class UnknownNodes implements StateListener {
     private static final long RETRY_MS = 500;
+    private static final int NODE_BYTES_MAX = 4 << 10;
 
     private final ControlGroup group;
     private final NewNodeCheck newcomers;
@@ -40,6 +42,11 @@ final class UnknownNodes implements StateListener {
         this.group = group;
         this.newcomers = newcomers;
         this.events = events;
+    }
+
+    /// Whether a node takes so little heap that it may be kept for each call.
+    static boolean isSmall(NodeEntry node) {
+        return node.getSerializedSize() <= NODE_BYTES_MAX / 2 && StateLimits.parsedBytes(node) <= NODE_BYTES_MAX;
     }
 
     void announced(Object connection, NodeEntry node) {

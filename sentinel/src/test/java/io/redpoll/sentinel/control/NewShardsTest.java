@@ -68,4 +68,10 @@ class NewShardsTest {
                 "shard 1 has 1 of 2 nodes, shard 2 has 0 of 2 nodes",
                 new NewShards(new NewClusterSize(3, 1), nodes).missing());
     }
+
+    @Test
+    void nodeWithANegativeShardIsIgnored() {
+        addToShard(-1, "a");
+        assertEquals("shard 0 has 0 of 1 nodes", new NewShards(new NewClusterSize(1, 0), nodes).missing());
+    }
 }

@@ -1,0 +1,29 @@
+package io.redpoll.sentinel.control;
+
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/// Runs a task on a thread of its own. All requests during a run cause one further run, so that a flood of entries
+/// starts no flood of threads. Safe for any thread.
+public final class CoalescedTask {
+    private final ThreadPoolExecutor thread;
+    private final Runnable task;
+
+    public CoalescedTask(String name, Runnable task) {
+        this.task = task;
+        this.thread = new ThreadPoolExecutor(
+                0,
+                1,
+                1,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(1),
+                Thread.ofVirtual().name(name).factory(),
+                new ThreadPoolExecutor.DiscardPolicy());
+    }
+
+    /// Does not block.
+    public void request() {
+        thread.execute(task);
+    }
+}
