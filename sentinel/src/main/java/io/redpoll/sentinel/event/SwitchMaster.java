@@ -36,13 +36,13 @@ public final class SwitchMaster implements StateListener {
     }
 
     private void applied(ControlState before, ControlState after, ControlEntry entry, boolean isNews) {
+        lastTold.keySet().removeIf(name -> after.shard(name).isEmpty());
         switch (entry.getChangeCase()) {
             case INSTALLED -> after.shard(entry.getInstalled().getShard()).ifPresent(shard -> installed(shard, isNews));
             case CHANGE_NOT_SET -> {
                 lastTold.clear();
                 replaced(before, after, isNews);
             }
-            case UNMONITOR -> lastTold.remove(entry.getUnmonitor().getName());
             case MERGE -> replaced(before, after, isNews);
             case LEARN -> {
                 if (entry.getLearn().getReplacesSeed()) {

@@ -100,6 +100,13 @@ final class Elections implements Election.Coordinator {
         var requests = new Requests();
         var election = new Election(this, requests, events, clock, shard, candidacy);
         for (election.tick(); election.result() == null; election.tick()) {
+            // A master can claim a lease of weeks, and the waiting threads would pile up.
+            if (group.state()
+                    .shard(shard.name())
+                    .filter(now -> now.epoch() >= shard.epoch())
+                    .isEmpty()) {
+                throw new IOException("the master is no longer monitored");
+            }
             requests.deliverReply();
         }
         return Objects.requireNonNull(election.result());

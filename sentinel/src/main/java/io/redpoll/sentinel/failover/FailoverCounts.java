@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.sentinel.state.ControlState;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -24,9 +25,9 @@ public final class FailoverCounts {
         failovers.computeIfAbsent(shard, added -> new LongAdder()).increment();
     }
 
-    void forget(String shard) {
-        lastMs.remove(shard);
-        failovers.remove(shard);
+    void keepShardsOf(ControlState state) {
+        lastMs.keySet().removeIf(name -> state.shard(name).isEmpty());
+        failovers.keySet().removeIf(name -> state.shard(name).isEmpty());
     }
 
     void handedOver(boolean isDone) {

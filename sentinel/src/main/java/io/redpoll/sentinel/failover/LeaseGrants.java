@@ -54,8 +54,9 @@ final class LeaseGrants implements Leases {
     @GuardedBy("this")
     private long ledTerm = NO_TERM;
 
+    /// The latest time of a lease that is not in [#grantedAtNs], such as one of a former leader.
     @GuardedBy("this")
-    private long leadingSinceNs;
+    private long otherGrantsUntilNs;
 
     LeaseGrants(ControlGroup group, Health health, Events events, MonotonicClock clock) {
         this.group = group;
@@ -70,12 +71,26 @@ final class LeaseGrants implements Leases {
         long term = group.term();
         boolean leads = group.leads() && term == group.term();
         if (leads && term != ledTerm) {
-            leadingSinceNs = clock.nowNs();
+            otherGrantsUntilNs = clock.nowNs();
             grantedAtNs.clear();
             events.note("This sentinel is the Raft leader in term " + term);
         }
         ledTerm = leads ? term : NO_TERM;
         return leads;
+    }
+
+    /// Forgets removed nodes and shards. A master may be monitored again, so the time of its last lease then counts for
+    /// all shards that have none.
+    synchronized void forgetRemoved() {
+        var state = group.state();
+        overridden.removeIf(id -> state.node(id).isEmpty());
+        for (var grants = grantedAtNs.entrySet().iterator(); grants.hasNext(); ) {
+            var grant = grants.next();
+            if (state.shard(grant.getKey()).isEmpty()) {
+                otherGrantsUntilNs += Math.max(0, grant.getValue() - otherGrantsUntilNs);
+                grants.remove();
+            }
+        }
     }
 
     @Override
@@ -214,7 +229,7 @@ final class LeaseGrants implements Leases {
                         .shard(shard.name())
                         .filter(now -> now.epoch() > shard.epoch())
                         .isPresent();
-        long grantAgeNs = isKnown ? nowNs - grantedAtNs.getOrDefault(shard.name(), leadingSinceNs) : 0;
+        long grantAgeNs = isKnown ? nowNs - grantedAtNs.getOrDefault(shard.name(), otherGrantsUntilNs) : 0;
         return nowNs - Math.min(grantAgeNs, nowNs - renewedAtNs) + TimeUnit.MILLISECONDS.toNanos(longestMs(shard));
     }
 

@@ -79,6 +79,7 @@ public final class ReplicaReconfiguration {
     }
 
     private void tell(Shard shard, NodeEntry replica) {
+        toldAtNs.keySet().retainAll(shard.nodeIds());
         toldAtNs.put(replica.getId(), clock.nowNs());
         events.tell("+slave-reconf-sent", shard, replica);
         Thread.ofVirtual().name("follow " + replica.getId()).start(() -> follow(shard, replica));

@@ -16,13 +16,14 @@ import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -47,11 +48,12 @@ public final class ShardSupervisors {
     private final Function<Shard, Authority> authority;
     private final Map<String, ShardSupervisor> supervisors = new ConcurrentHashMap<>();
     private final AtomicBoolean onRound = new AtomicBoolean();
+    private final Semaphore leaseEnds = new Semaphore(StateLimits.PROCESS.nodesMax() / 4);
     private long roundAtNs;
     private volatile long changedAtNs;
 
-    /// The addresses at which the last round has looked for nodes.
-    private List<NodeEntry> explored = List.of();
+    /// The hash code of the addresses at which the last round has looked for nodes. A master may list many.
+    private int explored;
 
     public ShardSupervisors(
             ControlGroup group,
@@ -78,9 +80,11 @@ public final class ShardSupervisors {
         this.discovery = new ReplicaDiscovery(group, channels, health, events);
         group.listen((before, after, entry) -> {
             changedAtNs = clock.nowNs();
+            counts.keepShardsOf(after);
+            agreements.keepShardsOf(after);
             if (entry.hasUnmonitor()) {
-                counts.forget(entry.getUnmonitor().getName());
                 before.shard(entry.getUnmonitor().getName())
+                        .filter(_ -> leaseEnds.tryAcquire())
                         .ifPresent(
                                 shard -> Thread.ofVirtual().name("end of lease").start(() -> endLease(shard)));
             }
@@ -108,12 +112,14 @@ public final class ShardSupervisors {
                 unwell.add(shard.name());
             }
         }
+        leases.forgetRemoved();
         supervisors.keySet().removeIf(name -> state.shard(name).isEmpty());
         var plain = state.shards().stream().filter(Shard::plain).toList();
-        var candidates = plain.stream()
+        int candidates = plain.stream()
                 .flatMap(shard -> discovery.candidates(shard).stream())
-                .toList();
-        if (!candidates.equals(explored)) {
+                .mapToInt(NodeEntry::hashCode)
+                .reduce(0, (hash, next) -> 31 * hash + next);
+        if (candidates != explored) {
             news = true;
             plain.forEach(shard -> unwell.add(shard.name()));
         }
@@ -136,6 +142,8 @@ public final class ShardSupervisors {
             }
         } catch (StatusRuntimeException unanswered) {
             // After a while, the master notices that its sentinels are silent.
+        } finally {
+            leaseEnds.release();
         }
     }
 

@@ -10,6 +10,7 @@ import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.List;
@@ -81,6 +82,10 @@ public final class VoterAgreements {
     /// joins needs only milliseconds if there is little data.
     boolean isDueSoon(Shard shard) {
         return lastQuestion(shard).filter(last -> last.pauseNs() < PAUSE_NS_MAX).isPresent();
+    }
+
+    void keepShardsOf(ControlState state) {
+        questions.keySet().removeIf(name -> state.shard(name).isEmpty());
     }
 
     private Optional<Question> lastQuestion(Shard shard) {

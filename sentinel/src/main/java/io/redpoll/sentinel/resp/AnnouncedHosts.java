@@ -66,9 +66,9 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
             var resolver = names.contains(name) ? null : resolvers.remove(name);
             if (resolver != null) {
                 resolver.interrupt();
-                addresses.remove(name);
             }
         }
+        addresses.keySet().retainAll(names);
         names.forEach(name -> resolvers.computeIfAbsent(
                 name, added -> Thread.ofVirtual().name("resolve " + name).start(() -> resolve(name))));
     }
