@@ -22,7 +22,6 @@ import io.redpoll.sentinel.raft.ControlGroup;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /// Monitors the load of all slots, and moves some of them if a shard has much more load than others.
@@ -95,13 +94,12 @@ public final class AutoRebalance implements AutoCloseable {
         if (map.getShardsCount() < 2 || isNodeMissing(map)) {
             return;
         }
-        var replies = new HashMap<String, SlotLoadsReply>();
+        var reports = new HashMap<String, LoadHistory.Report>();
         try {
             for (var shard : map.getShardsList()) {
-                replies.put(
-                        shard.getMaster(),
-                        channels.slotBalance(node(map, shard.getMaster()), ANSWER_MS_MAX)
-                                .loads(SlotLoadsRequest.getDefaultInstance()));
+                var reply = channels.slotBalance(node(map, shard.getMaster()), ANSWER_MS_MAX)
+                        .loads(SlotLoadsRequest.getDefaultInstance());
+                reports.put(shard.getMaster(), LoadHistory.Report.of(shard, reply));
             }
         } catch (StatusRuntimeException unanswered) {
             if (unanswered.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
@@ -109,6 +107,7 @@ public final class AutoRebalance implements AutoCloseable {
             }
             return;
         }
+        var replies = reports.values().stream().map(LoadHistory.Report::own).toList();
         var mode = mode(replies);
         if (mode == RebalanceMode.OFF) {
             forget();
@@ -116,8 +115,8 @@ public final class AutoRebalance implements AutoCloseable {
         }
         boolean isQuiet = map.getMovesCount() == 0
                 && map.getTransfersCount() == 0
-                && replies.values().stream().noneMatch(SlotLoadsReply::getMigrating);
-        var loads = history.add(map.getShardsList(), replies, isQuiet);
+                && replies.stream().noneMatch(SlotLoadsReply::getMigrating);
+        var loads = history.add(reports, isQuiet);
         if (isQuiet) {
             act(mode, map, policy.look(map.getShardsList(), loads.weights(), clock.nowNs()), loads);
         }
@@ -135,9 +134,9 @@ public final class AutoRebalance implements AutoCloseable {
                 .orElseThrow();
     }
 
-    private static RebalanceMode mode(Map<String, SlotLoadsReply> replies) {
+    private static RebalanceMode mode(List<SlotLoadsReply> replies) {
         var mode = RebalanceMode.ON;
-        for (var reply : replies.values()) {
+        for (var reply : replies) {
             mode = reply.getModeValue() < mode.getNumber() ? reply.getMode() : mode;
         }
         return mode;

@@ -5,7 +5,7 @@ import io.redpoll.proto.cluster.SlotLoads;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotLoadsReply;
-import java.util.HashMap;
+import io.redpoll.proto.rpc.SlotRange;
 import java.util.List;
 import java.util.Map;
 
@@ -19,39 +19,64 @@ final class LoadHistory {
 
     private final double[] processorShares = new double[HashSlot.COUNT];
 
-    /// The last reply of each node, by node id.
-    private Map<String, SlotLoadsReply> last = Map.of();
+    /// The last report of each node, by node id.
+    private Map<String, Report> last = Map.of();
 
     private boolean wasQuiet;
 
+    /// The part of a master's reply that is about its own slots. Whole replies of 100 masters would take 40 MB.
+    ///
+    /// @param own has one value for each of `slots`, or none
+    record Report(List<SlotRange> slots, SlotLoadsReply own) {
+        static final Report NONE = new Report(List.of(), SlotLoadsReply.getDefaultInstance());
+
+        static Report of(ShardEntry shard, SlotLoadsReply reply) {
+            var own = SlotLoadsReply.newBuilder()
+                    .setModeValue(reply.getModeValue())
+                    .setMigrating(reply.getMigrating())
+                    .setMeasuredUs(reply.getMeasuredUs());
+            SlotRanges.of(shard.getSlotsList()).stream().forEach(slot -> {
+                if (reply.getKeysCount() == HashSlot.COUNT && reply.getBytesCount() == HashSlot.COUNT) {
+                    own.addKeys(reply.getKeys(slot)).addBytes(reply.getBytes(slot));
+                }
+                if (reply.getProcessorUsCount() == HashSlot.COUNT) {
+                    own.addProcessorUs(reply.getProcessorUs(slot));
+                }
+            });
+            return new Report(shard.getSlotsList(), own.build());
+        }
+    }
+
     /// Adds the reports of the masters of all shards.
     ///
-    /// @param replies by node id
+    /// @param reports by node id
     /// @param isQuiet false while slots are moving, because receiving keys uses processor time that is not caused
     ///     by clients
-    SlotLoads add(List<ShardEntry> shards, Map<String, SlotLoadsReply> replies, boolean isQuiet) {
+    SlotLoads add(Map<String, Report> reports, boolean isQuiet) {
         var loads = new SlotLoads();
-        for (var shard : shards) {
-            var now = replies.getOrDefault(shard.getMaster(), SlotLoadsReply.getDefaultInstance());
-            var before = last.getOrDefault(shard.getMaster(), SlotLoadsReply.getDefaultInstance());
+        reports.forEach((master, report) -> {
+            var former = last.getOrDefault(master, Report.NONE);
+            var now = report.own();
+            var before = former.own();
             long tookUs = now.getMeasuredUs() - before.getMeasuredUs();
             boolean isMeasured = isQuiet
                     && wasQuiet
                     && tookUs > 0
-                    && now.getProcessorUsCount() == HashSlot.COUNT
-                    && before.getProcessorUsCount() == HashSlot.COUNT;
-            SlotRanges.of(shard.getSlotsList()).stream().forEach(slot -> {
+                    && now.getProcessorUsCount() > 0
+                    && before.getProcessorUsCount() > 0
+                    && report.slots().equals(former.slots());
+            boolean isKnown = now.getKeysCount() > 0;
+            int[] slots = SlotRanges.of(report.slots()).stream().toArray();
+            for (int i = 0; i < slots.length; i++) {
+                int slot = slots[i];
                 if (isMeasured) {
-                    double share =
-                            Math.max(0, now.getProcessorUs(slot) - before.getProcessorUs(slot)) / (double) tookUs;
+                    double share = Math.max(0, now.getProcessorUs(i) - before.getProcessorUs(i)) / (double) tookUs;
                     processorShares[slot] += PART * (share - processorShares[slot]);
                 }
-                boolean isKnown = now.getKeysCount() == HashSlot.COUNT && now.getBytesCount() == HashSlot.COUNT;
-                loads.set(
-                        slot, isKnown ? now.getKeys(slot) : 0, isKnown ? now.getBytes(slot) : 0, processorShares[slot]);
-            });
-        }
-        last = new HashMap<>(replies);
+                loads.set(slot, isKnown ? now.getKeys(i) : 0, isKnown ? now.getBytes(i) : 0, processorShares[slot]);
+            }
+        });
+        last = Map.copyOf(reports);
         wasQuiet = isQuiet;
         return loads;
     }

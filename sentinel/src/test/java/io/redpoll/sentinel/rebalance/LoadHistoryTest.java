@@ -3,12 +3,13 @@ package io.redpoll.sentinel.rebalance;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotLoadsReply;
 import io.redpoll.proto.rpc.SlotRange;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class LoadHistoryTest {
@@ -35,7 +36,8 @@ class LoadHistoryTest {
                 .addAllKeys(figures)
                 .addAllBytes(figures)
                 .build();
-        return history.add(List.of(shard), Map.of(master, reply), isQuiet).processorShare(SLOT);
+        return history.add(Map.of(master, LoadHistory.Report.of(shard, reply)), isQuiet)
+                .processorShare(SLOT);
     }
 
     @Test
@@ -67,5 +69,16 @@ class LoadHistoryTest {
         assertEquals(0, look(900_000, false), FULL);
         assertEquals(0, look(900_000, true), FULL);
         assertEquals(0, look(0, true), FULL);
+    }
+
+    @Test
+    void onlyTheValuesOfOwnSlotsAreKept() {
+        var shard =
+                ShardEntry.newBuilder().addSlots(SlotRanges.range(SLOT, SLOT)).build();
+        var figures = LongStream.range(0, HashSlot.COUNT).boxed().toList();
+        var reply = SlotLoadsReply.newBuilder().addAllKeys(figures).addAllBytes(figures);
+        var report = LoadHistory.Report.of(shard, reply.build());
+        assertEquals(1, report.own().getBytesCount());
+        assertEquals(SLOT, history.add(Map.of(master, report), true).bytes()[SLOT]);
     }
 }
