@@ -5,6 +5,7 @@ import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -32,7 +33,7 @@ public final class RespClient implements AutoCloseable {
             connected.setSoTimeout(timeoutMs);
             connected.setTcpNoDelay(true);
             socket = tls.toServer(connected, host, port);
-            in = new BufferedInputStream(socket.getInputStream());
+            in = new BufferedInputStream(new Throttled(socket.getInputStream()));
         } catch (IOException failed) {
             connected.close();
             throw failed;
@@ -131,6 +132,42 @@ public final class RespClient implements AutoCloseable {
             socket.close();
         } catch (IOException alreadyGone) {
             // The connection was not needed any more.
+        }
+    }
+
+    /// Pauses after some bytes. A virtual thread keeps its carrier as long as the socket has data, so a few servers
+    /// that
+    /// never pause would stop all virtual threads. Yielding does not prevent that.
+    private static final class Throttled extends InputStream {
+        private static final int BYTES_PER_PAUSE = 8 << 10;
+        private static final int PAUSE_MS = 10;
+
+        private final InputStream socket;
+        private int bytesSincePause;
+
+        Throttled(InputStream socket) {
+            this.socket = socket;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return socket.read();
+        }
+
+        @Override
+        public int read(byte[] into, int offset, int length) throws IOException {
+            if (bytesSincePause >= BYTES_PER_PAUSE) {
+                bytesSincePause = 0;
+                try {
+                    Thread.sleep(PAUSE_MS);
+                } catch (InterruptedException closing) {
+                    Thread.currentThread().interrupt();
+                    throw new InterruptedIOException();
+                }
+            }
+            int count = socket.read(into, offset, length);
+            bytesSincePause += count;
+            return count;
         }
     }
 }

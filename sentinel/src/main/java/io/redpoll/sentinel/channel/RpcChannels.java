@@ -278,7 +278,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 ? reply
                 : reply.toBuilder()
                         .setFailoverRefusal(
-                                refusal + ". Check " + logins.at(shard).source())
+                                refusal.substring(0, Math.min(refusal.length(), StateLimits.TEXT_LENGTH_MAX))
+                                        + ". Check " + logins.at(shard).source())
                         .build();
     }
 
