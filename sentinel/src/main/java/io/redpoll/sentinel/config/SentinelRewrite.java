@@ -7,7 +7,9 @@ import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import io.redpoll.sentinel.state.StateLimits;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -292,7 +294,7 @@ public final class SentinelRewrite {
             if (!Files.isWritable(path)) {
                 throw new AccessDeniedException(path.toString());
             }
-            ConfigRewrite.replace(path, String.join("\n", after) + "\n");
+            ConfigRewrite.replace(path, after.stream().collect(Collectors.joining("\n", "", "\n")));
         }
     }
 
@@ -301,9 +303,9 @@ public final class SentinelRewrite {
         if (!Files.isRegularFile(file)) {
             throw new IOException(file + " is not a regular file");
         }
-        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
-                .lines()
-                .toList();
+        try (var text = new BufferedReader(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
+            return text.readAllLines();
+        }
     }
 
     private synchronized List<String> rewritten(List<String> before) {
