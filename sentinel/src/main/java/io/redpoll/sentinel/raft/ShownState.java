@@ -6,10 +6,14 @@ import io.redpoll.sentinel.state.ControlState;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /// The state that the rest of a sentinel sees. It is that of the log, except while the sentinel moves to another group:
 /// then clients keep getting the former state, until the new log has been applied. Safe for use by any thread.
 final class ShownState {
+    private static final Logger LOG = Logger.getLogger(ShownState.class.getName());
+
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
 
     private volatile ControlState shown = ControlState.empty();
@@ -48,7 +52,13 @@ final class ShownState {
         ofLog = state;
         if (!isHeld) {
             shown = state;
-            listeners.forEach(tell);
+            for (var listener : listeners) {
+                try {
+                    tell.accept(listener);
+                } catch (RuntimeException failure) { // Ratis would stop this member
+                    LOG.log(Level.WARNING, "A part of this sentinel has missed a change of the state", failure);
+                }
+            }
         }
     }
 
