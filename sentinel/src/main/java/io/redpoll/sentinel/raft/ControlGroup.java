@@ -9,8 +9,10 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
 import io.redpoll.proto.rpc.Unmonitor;
 import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.sentinel.state.UnknownChangeException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
@@ -50,6 +53,11 @@ public final class ControlGroup implements AutoCloseable {
 
     private static final long APPLY_WITHOUT_LEADER_MS_MAX = 1_000;
 
+    private static final int MAP_COPIES_BYTES_MAX = (int) Math.min(1 << 30, StateLimits.PROCESS.heapBytes() / 4);
+
+    /// The heap for the copies of a map in a reply, for each byte of it.
+    private static final int MAP_COPY_FACTOR = 8;
+
     private final Path directory;
     private final PeerServer peerServer;
     private final Function<Member, Channel> channels;
@@ -59,6 +67,9 @@ public final class ControlGroup implements AutoCloseable {
     /// Commits hold the read lock and a move holds the write lock, so that no change goes to a group that this sentinel
     /// is leaving.
     private final ReentrantReadWriteLock moving = new ReentrantReadWriteLock();
+
+    /// One permit for each byte of heap that the replies to proposals take. Each has the whole map.
+    private final Semaphore mapCopies = new Semaphore(MAP_COPIES_BYTES_MAX, true);
 
     private volatile Member self;
 
@@ -576,6 +587,7 @@ public final class ControlGroup implements AutoCloseable {
                     .setReason(newer.getMessage() + ". Update all sentinels first")
                     .build();
         }
+        int permits = entry.hasProposal() ? reserveMapCopy() : 0;
         moving.readLock().lock();
         try {
             var reply = instance().client.submit(peers(), entry);
@@ -583,6 +595,25 @@ public final class ControlGroup implements AutoCloseable {
             return parse(reply.getMessage());
         } finally {
             moving.readLock().unlock();
+            mapCopies.release(permits);
+        }
+    }
+
+    /// Returns the number of permits.
+    private int reserveMapCopy() throws IOException {
+        // An earlier proposal may enlarge the map, so a small one counts as larger.
+        int bytes = Math.clamp(
+                (long) MAP_COPY_FACTOR * state().map().getSerializedSize(),
+                MAP_COPIES_BYTES_MAX / 16,
+                MAP_COPIES_BYTES_MAX);
+        try {
+            if (!mapCopies.tryAcquire(bytes, GroupClient.REQUEST_MS_MAX, TimeUnit.MILLISECONDS)) {
+                throw new IOException("too many changes of the cluster are in progress");
+            }
+            return bytes;
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("this sentinel is shutting down");
         }
     }
 

@@ -112,8 +112,14 @@ final class EntryAdmission {
             throw new InterruptedIOException("this sentinel is shutting down");
         }
         try {
-            var reason = LIMITS.refusal(state.get(), parse(request));
-            return reason.isPresent() ? refusal(request, reason.get()) : commit.run();
+            var entry = parse(request);
+            var reason = LIMITS.refusal(state.get(), entry);
+            if (reason.isEmpty()) {
+                return commit.run();
+            }
+            return entry.hasProposal()
+                    ? refusal(request, reason.get())
+                    : reply(request, ControlOutcome.newBuilder().setReason(reason.get()));
         } finally {
             growing.unlock();
         }
@@ -121,8 +127,12 @@ final class EntryAdmission {
 
     /// Looks like a refusal by the state machine, which every version understands.
     private RaftClientReply refusal(RaftClientRequest request, String reason) {
-        var outcome = ControlOutcome.newBuilder().setReason(reason);
-        outcome.setMap(state.get().map());
+        return reply(
+                request,
+                ControlOutcome.newBuilder().setReason(reason).setMap(state.get().map()));
+    }
+
+    private static RaftClientReply reply(RaftClientRequest request, ControlOutcome.Builder outcome) {
         return RaftClientReply.newBuilder()
                 .setRequest(request)
                 .setSuccess()

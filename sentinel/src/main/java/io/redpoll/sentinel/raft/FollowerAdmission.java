@@ -60,7 +60,7 @@ final class FollowerAdmission {
                 RaftMessages.parse(AppendEntriesRequestProto.getDefaultInstance(), bytes, limits.parsedBytesMax())
                         .toBuilder()
                         .clearCommitInfos() // Ratis would keep their ids, and needs them only for features that we do
-                                            // not use
+                        // not use
                         .build();
         RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
         if (request.getEntriesCount() == 0) {
