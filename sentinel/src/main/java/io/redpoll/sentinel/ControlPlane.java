@@ -61,6 +61,7 @@ public final class ControlPlane implements AutoCloseable {
     private final MapWatchers watchers;
     private final AttachmentService attachment;
     private final List<PeerServices> services = new CopyOnWriteArrayList<>();
+    private final StateCharge charge = new StateCharge();
     private final MonotonicClock clock = MonotonicClock.SYSTEM;
 
     private volatile boolean closed;
@@ -103,6 +104,9 @@ public final class ControlPlane implements AutoCloseable {
         channels.keepChannelsOf(group::state, StateLimits.PROCESS.nodesMax());
         watchers = new MapWatchers(id, () -> group.leader().isPresent());
         group.listen(watchers);
+        if (isInNode) {
+            group.listen(charge);
+        }
         group.listen(new SwitchMaster(id, events));
         group.listen((before, after, entry) -> tickSoon());
         health = new Health(group::state, entry(), channels, events, clock, this::tickSoon);
@@ -284,6 +288,7 @@ public final class ControlPlane implements AutoCloseable {
     public void close() throws IOException {
         closed = true;
 
+        charge.close();
         rebalance.close();
         watchers.close();
         services.forEach(PeerServices::close);

@@ -177,6 +177,11 @@ public record StateLimits(long heapBytes) {
         }
     }
 
+    /// Roughly the heap for a state and for monitoring its nodes.
+    public static long usedBytes(ControlSnapshot state) {
+        return nodes(state) * NODE_BYTES + 4L * state.getSerializedSize();
+    }
+
     private static long nodes(ControlSnapshot state) {
         long members = state.getMap().getShardsList().stream()
                 .mapToLong(shard -> 1L + shard.getReplicasCount())

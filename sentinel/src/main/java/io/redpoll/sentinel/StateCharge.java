@@ -1,0 +1,30 @@
+package io.redpoll.sentinel;
+
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.sentinel.raft.StateListener;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
+
+/// Charges a large state of a sentinel inside a node to the share for commands, from which its limits are derived.
+/// Otherwise the node's commands could use the same heap. Safe for any thread.
+final class StateCharge implements StateListener, AutoCloseable {
+    private final HeapAccount heap = HeapBudget.COMMANDS.open();
+    private boolean isClosed;
+
+    /// A small state fits the heap that no owner gets, and commands always keep half of their share.
+    @Override
+    public synchronized void applied(ControlState before, ControlState after, ControlEntry entry) {
+        if (!isClosed) {
+            long bytes = StateLimits.usedBytes(after.snapshot()) - heap.bytesMax() / 4;
+            heap.charge(Math.clamp(bytes, 0, heap.bytesMax() / 2) - heap.usedBytes());
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        heap.release(heap.usedBytes());
+    }
+}

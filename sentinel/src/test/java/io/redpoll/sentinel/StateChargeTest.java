@@ -1,0 +1,27 @@
+package io.redpoll.sentinel;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.ControlSnapshot;
+import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.sentinel.state.ControlState;
+import io.redpoll.sentinel.state.StateLimits;
+import java.util.Collections;
+import org.junit.jupiter.api.Test;
+
+class StateChargeTest {
+    @Test
+    void largeStateTakesHalfOfTheShareForCommands() {
+        var large = ControlSnapshot.newBuilder();
+        large.getMapBuilder()
+                .addAllNodes(Collections.nCopies(StateLimits.PROCESS.nodesMax(), NodeEntry.getDefaultInstance()));
+        long half = HeapBudget.COMMANDS.bytesMax() / 2;
+        try (var charge = new StateCharge()) {
+            charge.applied(ControlState.empty(), new ControlState(large.build()), ControlEntry.getDefaultInstance());
+            assertTrue(HeapBudget.COMMANDS.usedBytes() >= half);
+        }
+        assertTrue(HeapBudget.COMMANDS.usedBytes() < half);
+    }
+}
