@@ -135,9 +135,8 @@ public final class RespClient implements AutoCloseable {
         }
     }
 
-    /// Pauses after some bytes. A virtual thread keeps its carrier as long as the socket has data, so a few servers
-    /// that
-    /// never pause would stop all virtual threads. Yielding does not prevent that.
+    /// Pauses after some bytes. A virtual thread keeps its carrier as long as the socket has data, so a few
+    /// servers that never pause would stop all virtual threads. Yielding does not prevent that.
     private static final class Throttled extends InputStream {
         private static final int BYTES_PER_PAUSE = 8 << 10;
         private static final int PAUSE_MS = 10;

@@ -79,8 +79,8 @@ final class LeaseGrants implements Leases {
         return leads;
     }
 
-    /// Forgets removed nodes and shards. A master may be monitored again, so the time of its last lease then counts for
-    /// all shards that have none.
+    /// Forgets removed nodes and shards. A master may be monitored again, so the time of its last lease then
+    /// counts for all shards that have none.
     synchronized void forgetRemoved() {
         var state = group.state();
         overridden.removeIf(id -> state.node(id).isEmpty());

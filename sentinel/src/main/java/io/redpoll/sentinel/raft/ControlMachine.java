@@ -49,8 +49,8 @@ final class ControlMachine extends BaseStateMachine {
     /// the start.
     private volatile long firstNewIndex = Long.MAX_VALUE;
 
-    /// Whether the log contains a change that needs a newer version or a larger heap. Nothing from there on counts as
-    /// applied. Used only by Ratis's thread.
+    /// Whether the log contains a change that needs a newer version or a larger heap. Nothing from there on counts
+    /// as applied. Used only by Ratis's thread.
     private boolean isOutdated;
 
     private volatile @Nullable Throwable logFailure;

@@ -27,8 +27,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 
-/// Decides which entries and snapshots of a leader this member takes. The sender may only claim to lead, so that they
-/// have not passed an [EntryAdmission]. Safe for any thread; takes one request at a time.
+/// Decides which entries and snapshots of a leader this member takes. The sender may only claim to lead, so that
+/// they have not passed an [EntryAdmission]. Safe for any thread; takes one request at a time.
 final class FollowerAdmission {
 
     /// The heap for an entry until it is applied, without its bytes.
@@ -154,7 +154,8 @@ final class FollowerAdmission {
         return reply;
     }
 
-    /// A snapshot is one file, and always fits one request. Ratis makes paths of the file's name and the request's id.
+    /// A snapshot is one file, and always fits one request. Ratis makes paths of the file's name and the request's
+    /// id.
     private static ByteString fileOf(InstallSnapshotRequestProto request) throws IOException {
         var snapshot = request.getSnapshotChunk();
         var last = snapshot.getTermIndex();

@@ -29,8 +29,8 @@ final class RaftMessages {
     /// A message of this length cannot exceed that.
     private static final int UNCHECKED_BYTES_MAX = 2 << 10;
 
-    /// Terms and indexes may exceed the time in milliseconds by this much. With a fixed limit, a forged term at the
-    /// limit would prevent all further elections.
+    /// Terms and indexes may exceed the time in milliseconds by this much. With a fixed limit, a forged term at
+    /// the limit would prevent all further elections.
     private static final long COUNTER_LEAD_MAX = 1L << 50;
 
     private RaftMessages() {}
@@ -65,8 +65,8 @@ final class RaftMessages {
         return (M) DiscardUnknownFieldsParser.wrap(type.getParserForType()).parseFrom(bytes);
     }
 
-    /// Parses the reply to a client's request. Drops stack traces and causes, which Ratis would deserialize as Java
-    /// objects of any class and size.
+    /// Parses the reply to a client's request. Drops stack traces and causes, which Ratis would deserialize as
+    /// Java objects of any class and size.
     static RaftClientReply clientReply(ByteBuffer bytes) throws IOException {
         var reply = parse(RaftClientReplyProto.getDefaultInstance(), bytes).toBuilder()
                 .clearCommitInfos();

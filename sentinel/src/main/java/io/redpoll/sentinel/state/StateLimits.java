@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /// Limits the growth of the state. The leader checks an entry before it enters the log. Applying an entry refuses
-/// nothing for its size, so sentinels with other versions or heaps still get the same state. A state that exceeds a
-/// limit may change as long as it does not grow.
+/// nothing for its size, so sentinels with other versions or heaps still get the same state. A state that exceeds
+/// a limit may change as long as it does not grow.
 ///
 /// @param heapBytes the heap for monitoring nodes, from which the other limits are derived
 public record StateLimits(long heapBytes) {
@@ -106,7 +106,8 @@ public record StateLimits(long heapBytes) {
                 .or(() -> excess(state.snapshot(), state.apply(entry).state().snapshot(), entry));
     }
 
-    /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger heap.
+    /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger
+    /// heap.
     public Optional<String> overload(ControlSnapshot before, ControlSnapshot after) {
         return new StateLimits(heapBytes * 3 / 2).excess(before, after, ControlEntry.getDefaultInstance());
     }
