@@ -3,6 +3,8 @@ package io.redpoll.node.dispatch;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -18,9 +20,15 @@ import org.jspecify.annotations.Nullable;
 /// they stay in order. A command that does not have exactly one key, or has very many arguments, runs alone, after all
 /// commands before it. No other thread may use the keyspace meanwhile.
 ///
+/// With a memory limit there is only one lane. Otherwise a lane could write before another one has deleted, and the
+/// data would grow beyond what the node ever held.
+///
 /// Used by the thread that reads the file.
 public final class Replay implements AutoCloseable {
     private static final int BATCHES = 4;
+
+    /// The most heap memory that the batches and the applier of a lane keep.
+    private static final int LANE_BYTES = 5 << 20;
 
     private final Applier alone;
     private final Runnable afterCommand;
@@ -33,7 +41,13 @@ public final class Replay implements AutoCloseable {
     public Replay(DispatchContext shared, Keyspace keyspace, Runnable afterCommand) {
         this.afterCommand = afterCommand;
         alone = Applier.ofFile(shared, keyspace, this::failed);
-        for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
+        int count = MemoryCeiling.LIMIT_BYTES > 0
+                ? 1
+                : Math.clamp(
+                        HeapBudget.COMMANDS.bytesMax() / LANE_BYTES,
+                        1,
+                        Runtime.getRuntime().availableProcessors());
+        for (int i = 0; i < count; i++) {
             lanes.add(new Lane(Applier.ofFile(shared, keyspace, this::failed), i));
         }
     }

@@ -1,6 +1,7 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.proto.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// Loads the parts of an RDB file on all cores, while the scanning thread finds further parts. Only the scanning thread
 /// calls this object.
 final class RdbLoaders implements AutoCloseable {
+    /// The heap memory that is set aside for the two loaders and parts of a thread.
+    private static final int THREAD_BYTES = 2 << 20;
+
     private final List<RdbPartLoader> all = new ArrayList<>();
     private final Queue<RdbPartLoader> idle = new ConcurrentLinkedQueue<>();
 
@@ -31,7 +35,10 @@ final class RdbLoaders implements AutoCloseable {
     /// @param address where the file's bytes are
     /// @param dropsExpired whether expired keys are left out
     RdbLoaders(long address, Keyspace keyspace, long nowMs, boolean dropsExpired) {
-        int cores = Runtime.getRuntime().availableProcessors();
+        int cores = Math.clamp(
+                HeapBudget.COMMANDS.bytesMax() / THREAD_BYTES,
+                1,
+                Runtime.getRuntime().availableProcessors());
         for (int i = 0; i < 2 * cores; i++) {
             all.add(new RdbPartLoader(address, keyspace, nowMs, dropsExpired));
         }

@@ -110,6 +110,9 @@ public final class Defragmenter implements AutoCloseable {
     /// by any thread that holds no slot lock.
     public void compactIfShortOfMemory() {
         var ceiling = MemoryCeiling.PROCESS;
+        if (ceiling.bytes() > 0 && keyspace.reclaiming() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
+            keyspace.reclaimer().awaitEnd();
+        }
         if (ceiling.hasRoom(ceiling.bytes() / 4) || ceiling.hasRoom(wasteBytes())) { // the first check takes no lock
             return;
         }

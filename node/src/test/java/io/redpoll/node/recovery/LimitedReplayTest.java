@@ -10,6 +10,7 @@ import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,5 +96,19 @@ class LimitedReplayTest {
             assertEquals(expected, client.ask(command));
             assertTrue(master.peakMib() < LIMIT_MIB);
         }
+    }
+
+    /// With two lanes, the first value would be in a full batch, and the command that frees it in the next one.
+    @Test
+    void replayKeepsTheOrderOfWritesAndDeletions() throws IOException {
+        try (var master = new NodeProcess(directory, "--appendonly", "yes", "--appendfsync", "always");
+                var client = new RespClient(master.port)) {
+            for (var key : List.of("a", "b")) {
+                client.ask("SETRANGE " + key + " 120000000 x");
+                client.ask("EVAL \"for i = 1, 2047 do redis.call('SETBIT', KEYS[1], i, 1) end\" 1 " + key);
+                client.ask("SET " + key + " small");
+            }
+        }
+        assertAfterRestart("$small", "GET b");
     }
 }
