@@ -7,6 +7,7 @@ package io.redpoll.node.config;
 /// All but the number of databases may change while the node runs. Any thread reads the current values at each use.
 public final class KeyspaceConfig {
     public static final int DATABASES = 16;
+    public static final int DATABASES_MAX = 65_536;
     public static final int SAMPLES = 5;
     public static final int TENACITY = 10;
     public static final int TENACITY_MAX = 100;

@@ -3,8 +3,9 @@ package io.redpoll.node.config;
 /// The directives that set [KeyspaceConfig], which is one object for the life of the process.
 public final class KeyspaceDirectives {
     static final Settings ALL = new Settings();
-    static final Setting<Integer> DATABASES =
-            ALL.number("databases", KeyspaceConfig.DATABASES, 1, 65_536).fixed();
+    static final Setting<Integer> DATABASES = ALL.number(
+                    "databases", KeyspaceConfig.DATABASES, 1, KeyspaceConfig.DATABASES_MAX)
+            .fixed();
     static final Setting<Long> MAXMEMORY =
             ALL.memory("maxmemory", ProcessMemoryLimit.ofProcess().maxmemoryBytes(), 0, Long.MAX_VALUE);
     static final Setting<EvictionPolicy> MAXMEMORY_POLICY =

@@ -124,12 +124,17 @@ final class CommandJournaller {
     }
 
     private long append(int db, int slot, int commands, long address, int length) {
+        if (!grouping && db > Frame.DB_MAX) {
+            beginGroup();
+            append(db, slot, commands, address, length);
+            return endGroup();
+        }
         if (!grouping) {
             return journal.append(db, slot, commands > 1 ? Frame.TRANSACTION : 0, address, length);
         }
         if (groupCount == 0) {
-            groupDb = db;
-            selectedDb = db;
+            groupDb = db > Frame.DB_MAX ? 0 : db;
+            selectedDb = groupDb;
             groupSlot = slot;
         } else if (groupSlot != slot) {
             groupSlot = NO_SLOT;

@@ -1,6 +1,7 @@
 package io.redpoll.node.journal;
 
 import io.redpoll.node.config.JournalConfig;
+import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.io.IOException;
@@ -260,7 +261,7 @@ final class AofWalk {
 
     private void select(RespCursor cursor, long at) throws IOException {
         var number = cursor.arguments()[1];
-        if (!number.isLong() || number.toLong() < 0 || number.toLong() > 255) {
+        if (!number.isLong() || number.toLong() < 0 || number.toLong() >= KeyspaceConfig.DATABASES_MAX) {
             throw corrupt(at, "selects no database");
         }
         db = (int) number.toLong();

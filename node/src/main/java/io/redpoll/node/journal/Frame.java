@@ -25,6 +25,9 @@ public final class Frame {
     /// The largest payload: a frame's size must fit an int.
     public static final int PAYLOAD_BYTES_MAX = Integer.MAX_VALUE - 15;
 
+    /// The highest database in a header. A record for a higher one is a transaction that begins with SELECT.
+    public static final int DB_MAX = 0xff;
+
     /// The slot of a record that does not belong to exactly one: it has several keys, or none.
     public static final int NO_SLOT = 0xffff;
 
@@ -77,6 +80,7 @@ public final class Frame {
     }
 
     static void describe(long frame, int db, int slot, int flags) {
+        assert db <= DB_MAX;
         Memory.putInt(frame + 4, (slot & 0xffff) | (db << 16) | (flags << 24));
     }
 
