@@ -17,7 +17,7 @@ public final class CommandMemory {
     private static final int UNRESERVED_HEAP_BYTES_MAX = 128 << 10;
 
     /// What any command may need for each argument: to parse it in the heap, and to store it as an element.
-    private static final int ARGUMENT_BYTES = 64;
+    public static final int ARGUMENT_BYTES = 64;
 
     /// A write's arguments are copied to the value, to its record, and to the journal.
     private static final int COPIES_OF_A_WRITE = 3;

@@ -35,14 +35,14 @@ final class PendingTable implements AutoCloseable {
 
     /// Adds an entry, whose id must be higher than all others; returns false if it is not.
     boolean add(StreamId id, long deliveredMs, long deliveries) {
-        if (deliveries < 0 || (count > 0 && !id.isAfter(idAt(count - 1)))) {
+        if (count > 0 && !id.isAfter(idAt(count - 1))) {
             return false;
         }
         long entry = entry(count++);
         Memory.putLong(entry, id.ms());
         Memory.putLong(entry + 8, id.seq());
         Memory.putLong(entry + 16, deliveredMs);
-        Memory.putLong(entry + 24, deliveries);
+        Memory.putLong(entry + 24, deliveries < 0 ? Long.MAX_VALUE : deliveries); // unsigned in the file
         return true;
     }
 

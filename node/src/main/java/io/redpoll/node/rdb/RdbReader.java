@@ -44,8 +44,6 @@ public final class RdbReader implements AutoCloseable {
     /// The total decompressed size of the strings that were skipped.
     private long expanded;
 
-    private long sharedNameBytes;
-
     public RdbReader(long address, long length) {
         start = address;
         at = address;
@@ -139,7 +137,6 @@ public final class RdbReader implements AutoCloseable {
             case RdbType.STREAM, RdbType.STREAM_2, RdbType.STREAM_3, RdbType.STREAM_4 -> {
                 try (var stream = new RdbStreamReader(type, this, sink)) {
                     stream.read();
-                    sharedNameBytes += stream.sharedNameBytes();
                 }
                 yield true;
             }
@@ -267,12 +264,6 @@ public final class RdbReader implements AutoCloseable {
         skipString();
         at = here;
         return expanded;
-    }
-
-    /// The size of the field names that the stream entries read so far share with other entries. The input has them
-    /// once for each chunk, but the store makes its own chunks, and may need a copy for each entry.
-    public long sharedNameBytes() {
-        return sharedNameBytes;
     }
 
     /// The name of a module's type: nine characters of six bits, followed by ten bits for the version (module.c).

@@ -24,6 +24,9 @@ final class RdbStreamReader implements AutoCloseable {
     /// seconds in a day.
     private static final int PRODUCER_LIMIT_MAX = 86_400;
 
+    /// The most ids for each producer that XCFGSET accepts.
+    private static final int PRODUCER_IDS_MAX = 10_000;
+
     /// The smallest size of a pending entry in the file: id, time, and a length.
     private static final int PENDING_BYTES_MIN = 25;
 
@@ -40,7 +43,6 @@ final class RdbStreamReader implements AutoCloseable {
 
     private StreamId last = StreamId.MIN;
     private long count;
-    private long sharedNameBytes;
 
     RdbStreamReader(int type, RdbReader from, RdbSink sink) {
         this.type = type;
@@ -67,7 +69,8 @@ final class RdbStreamReader implements AutoCloseable {
         if (count != length || last.isAfter(greatest)) {
             throw damaged();
         }
-        sink.stream(greatest, deleted, added, knowsReads);
+        // Redis writes and reads values that XSETID refuses, but replicas get a stream as commands.
+        sink.stream(deleted.isAfter(greatest) ? deleted : greatest, deleted, Math.max(added, length), knowsReads);
         for (long left = from.count(); left > 0; left--) {
             group(knowsReads);
         }
@@ -76,22 +79,20 @@ final class RdbStreamReader implements AutoCloseable {
         }
     }
 
-    /// See [RdbReader#sharedNameBytes()].
-    long sharedNameBytes() {
-        return sharedNameBytes;
-    }
-
     /// Reads the idempotent producers. The counters follow the ids in the file, so the sink gets them in a second call
     /// at the end.
     private void producers() throws RdbException {
         int seconds = limit();
-        int idsMax = limit();
+        int idsMax = Math.min(limit(), PRODUCER_IDS_MAX);
         sink.producers(seconds, idsMax, 0, 0);
         groupNames.begin();
         for (long producers = from.count(); producers > 0; producers--) {
             var producer = groupNames.any(from);
             for (long ids = from.count(); ids > 0; ids--) {
                 var id = from.string(text);
+                if (producer.isEmpty() || id.isEmpty()) {
+                    throw damaged();
+                }
                 sink.producerId(producer, id, lengths());
             }
         }
@@ -162,9 +163,8 @@ final class RdbStreamReader implements AutoCloseable {
         chunk.nextNumber(text);
         int names = pairs();
         words.names.open(chunk);
-        long nameBytes = 0;
         for (int i = 0; i < names; i++) {
-            nameBytes += chunk.next(text).length();
+            chunk.next(text);
         }
         if (chunk.nextNumber(text) != 0) {
             throw damaged();
@@ -180,7 +180,6 @@ final class RdbStreamReader implements AutoCloseable {
             }
             chunk.nextNumber(text);
             if ((flags & DELETED) == 0) {
-                sharedNameBytes += isSame ? nameBytes : 0;
                 entry(id, pairs);
             }
         }
@@ -256,10 +255,7 @@ final class RdbStreamReader implements AutoCloseable {
         var name = groupNames.next(from);
         var delivered = lengths();
         long read = knowsReads ? from.length() : StreamGroup.UNKNOWN;
-        if (read < StreamGroup.UNKNOWN) {
-            throw damaged();
-        }
-        sink.group(name, delivered, read);
+        sink.group(name, delivered, Math.max(read, StreamGroup.UNKNOWN)); // lower after an overflow
         pending();
         consumerNames.begin();
         for (long left = from.count(); left > 0; left--) {

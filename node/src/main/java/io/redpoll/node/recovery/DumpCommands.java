@@ -10,6 +10,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
@@ -19,9 +20,9 @@ import io.redpoll.node.rdb.KeyspaceRdbSink;
 import io.redpoll.node.rdb.RdbException;
 import io.redpoll.node.rdb.RdbFile;
 import io.redpoll.node.rdb.RdbReader;
-import io.redpoll.node.rdb.RdbSink;
 import io.redpoll.node.rdb.RdbType;
 import io.redpoll.node.rdb.RdbWriter;
+import io.redpoll.node.rdb.ValueSize;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Memory;
@@ -192,14 +193,24 @@ public final class DumpCommands implements Family {
             call.expect(bytes / BYTES_RESTORED_IN_A_STEP);
             call.session().requireRoom(bytes);
             call.requireMemory(bytes);
-            if (!reader.value(RdbSink.IGNORING) || !reader.isAtEnd()) {
+            var size = new ValueSize(call.streams().limits());
+            if (!reader.value(size) || !reader.isAtEnd()) {
                 throw CommandException.BAD_PAYLOAD;
             }
-            call.expectBytes(reader.sharedNameBytes());
-            call.memory().reserve(reader.sharedNameBytes());
+            reserveValue(call, size, payload);
         } catch (RdbException e) {
             throw CommandException.BAD_PAYLOAD;
         }
+    }
+
+    private static void reserveValue(Call call, ValueSize size, Slice payload) {
+        call.expectBytes(size.bytes());
+        if (!call.isFromServer() && !call.control().isBelowCeiling(size.bytes())) {
+            throw CommandException.OUT_OF_MEMORY;
+        }
+        call.memory().reserve(size.bytes() - payload.length()); // every write has room to store its arguments
+        // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
+        call.memory().reserveHeap((long) CommandMemory.ARGUMENT_BYTES * size.entryWordsMax());
     }
 
     private static void restore(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {

@@ -35,7 +35,7 @@ public final class PendingEntries {
     static void set(long record, long consumer, long deliveredMs, long count) {
         Memory.putLong(record, consumer);
         Memory.putLong(record + DELIVERED, deliveredMs);
-        Memory.putLong(record + COUNT, count);
+        Memory.putLong(record + COUNT, count < 0 ? Long.MAX_VALUE : count); // negative after an overflow
     }
 
     static void setConsumer(long record, long consumer) {

@@ -55,7 +55,7 @@ public final class StreamGroups {
 
     /// A group cannot have read more entries than were added: its lag would be negative.
     private long limited(long read) {
-        return Math.min(read, StreamRoot.added(streams.root()));
+        return Math.max(StreamGroup.UNKNOWN, Math.min(read, StreamRoot.added(streams.root())));
     }
 
     /// Advances a group to an entry that it has just read, and updates its count of entries read. The id must be

@@ -201,4 +201,12 @@ class ExpandingDumpTest {
             assertEquals(":0", node.ask("EXISTS", "k"));
         }
     }
+
+    @Test
+    void overheadOfElementsCountsTowardsMaxmemory() {
+        try (var node = new ModelNode("--maxmemory", "20mb")) {
+            var reply = node.ask("RESTORE", "k", "0", payload(hex("11"), listpack(repeated("01 01", 4_000_000))));
+            assertTrue(reply.startsWith("-OOM"), reply);
+        }
+    }
 }

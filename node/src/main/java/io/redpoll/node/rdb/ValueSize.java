@@ -1,0 +1,110 @@
+package io.redpoll.node.rdb;
+
+import io.redpoll.node.config.EncodingConfig;
+/// Estimates the memory that a value takes in the store, which may be many times its size in RDB.
+import io.redpoll.node.store.StreamId;
+import io.redpoll.node.store.Strings;
+import io.redpoll.proto.bytes.Slice;
+import java.util.function.IntFunction;
+
+public final class ValueSize implements RdbSink {
+    /// The encoding and the back length of an entry in a listpack.
+    private static final int PACKED_BYTES = 2;
+
+    /// The head of a record, its padding, and its entry in a hash table.
+    private static final int MEMBER_BYTES = 24;
+
+    /// A score, and an entry in a tree whose nodes are half full.
+    private static final int SCORE_BYTES = 40;
+
+    /// A chunk of a list or stream, without its elements.
+    private static final int CHUNK_BYTES = 64;
+
+    /// A group, a consumer, a pending entry or a producer's id, with its entries in lists and trees.
+    private static final int STREAM_BLOCK_BYTES = 128;
+
+    /// The flags, the id and the counters of an entry in a stream.
+    private static final int ENTRY_BYTES = 12;
+
+    private final long listElementBytes;
+    private final long streamEntryBytes;
+    private long bytes;
+    private int entryWordsMax;
+
+    public ValueSize(EncodingConfig limits) {
+        listElementBytes = PACKED_BYTES + CHUNK_BYTES / limits.listNodeEntriesMax();
+        long byCount = limits.streamNodeEntriesMax() == 0 ? 0 : CHUNK_BYTES / limits.streamNodeEntriesMax();
+        long bySize = limits.streamNodeBytesMax() == 0
+                ? 0
+                : CHUNK_BYTES / Math.ceilDiv(limits.streamNodeBytesMax(), CHUNK_BYTES);
+        streamEntryBytes = ENTRY_BYTES + Math.max(byCount, bySize);
+    }
+
+    public long bytes() {
+        return bytes;
+    }
+
+    /// The most names and values in one entry of a stream.
+    public int entryWordsMax() {
+        return entryWordsMax;
+    }
+
+    @Override
+    public void string(Slice value) {
+        bytes += value.length();
+    }
+
+    @Override
+    public void field(Slice field, Slice value, long expiresAtMs) {
+        member(field);
+        bytes += value.length() + (expiresAtMs == Strings.NO_EXPIRY ? 0 : Long.BYTES);
+    }
+
+    @Override
+    public void member(Slice member) {
+        bytes += MEMBER_BYTES + member.length();
+    }
+
+    @Override
+    public void element(Slice element) {
+        bytes += listElementBytes + element.length();
+    }
+
+    @Override
+    public void scored(Slice member, double score) {
+        bytes += MEMBER_BYTES + SCORE_BYTES + member.length();
+    }
+
+    /// Counts shared names for each entry, because the store makes its own chunks, and may not share them.
+    @Override
+    public void entry(StreamId id, IntFunction<Slice> words, int pairs) {
+        entryWordsMax = Math.max(entryWordsMax, 2 * pairs);
+        bytes += streamEntryBytes;
+        for (int i = 0; i < 2 * pairs; i++) {
+            bytes += PACKED_BYTES + words.apply(i).length();
+        }
+    }
+
+    @Override
+    public void stream(StreamId last, StreamId deleted, long added, boolean knowsReads) {}
+
+    @Override
+    public void producerId(Slice producer, Slice id, StreamId entry) {
+        bytes += 2L * STREAM_BLOCK_BYTES + producer.length() + id.length();
+    }
+
+    @Override
+    public void group(Slice name, StreamId delivered, long read) {
+        bytes += STREAM_BLOCK_BYTES + name.length();
+    }
+
+    @Override
+    public void consumer(Slice name, long seenMs, long activeMs) {
+        bytes += STREAM_BLOCK_BYTES + name.length();
+    }
+
+    @Override
+    public void pending(StreamId id, long deliveredMs, long deliveries) {
+        bytes += STREAM_BLOCK_BYTES;
+    }
+}
