@@ -81,15 +81,17 @@ public final class NodeAnnouncement {
         if (!WILDCARDS.contains(bound)) {
             return bound;
         }
-        UnknownHostException unknown = null;
+        IOException unknown = null;
         for (var sentinel : cluster.sentinels()) {
             try {
                 return addressTowards(sentinel);
-            } catch (UnknownHostException e) {
+            } catch (IOException e) {
                 unknown = e; // the name of a container is gone while it is down
             }
         }
-        if (unknown != null && new MapFile(directory).read().getNodesCount() == 0) {
+        if (unknown != null
+                && cluster.isEnabled()
+                && new MapFile(directory).read().getNodesCount() == 0) {
             throw unknown;
         }
         return "";

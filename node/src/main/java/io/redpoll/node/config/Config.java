@@ -41,6 +41,10 @@ public final class Config {
     private static final Set<String> KNOWN_SECRETS =
             Set.of("requirepass", "masterauth", "masteruser", "tls-key-file-pass", "tls-client-key-file-pass");
 
+    /// The most characters in all values that CONFIG SET can change. Writing and reading the file takes many times as
+    /// much heap.
+    private static final int CHANGEABLE_LENGTH_MAX = 128 << 10;
+
     private final Map<String, Setting<?>> byName = new HashMap<>();
     private final List<Setting<?>> settings = new ArrayList<>();
     private final Setting<Boolean> guardsAreOff;
@@ -232,6 +236,9 @@ public final class Config {
                 throw failed(assignment.name, e.reason());
             }
         }
+        if (changeableLength(after) > Math.max(CHANGEABLE_LENGTH_MAX, changeableLength(before))) {
+            throw failed(assignments.iterator().next().name, "the values of all directives together are too long");
+        }
         values = Map.copyOf(after);
         int told = 0;
         try {
@@ -243,6 +250,13 @@ public final class Config {
             undo(told);
             throw failed(blamed(e, assignments), e.reason());
         }
+    }
+
+    private long changeableLength(Map<Setting<?>, Object> from) {
+        return settings.stream()
+                .filter(setting -> !setting.isFixed())
+                .mapToLong(setting -> print(setting, from).length())
+                .sum();
     }
 
     private void admit(Assignment assignment, Map<Setting<?>, Assignment> into) throws ConfigException {

@@ -29,7 +29,7 @@ public record HostAndPort(String host, int port) {
     /// @throws ConfigException if the text has another format
     public static HostAndPort parse(String text) throws ConfigException {
         int colon = text.lastIndexOf(':');
-        if (colon < 1) {
+        if (colon < 1 || text.startsWith("[[")) {
             throw new ConfigException("'" + text + "' is not host:port");
         }
         boolean hasBrackets = text.startsWith("[") && text.charAt(colon - 1) == ']';
@@ -71,7 +71,8 @@ public record HostAndPort(String host, int port) {
 
             @Override
             public List<String> lines(Optional<HostAndPort> value) {
-                return value.isEmpty() ? List.of() : List.of(print(value));
+                return value.map(master -> List.of(ConfigWords.quoteIfNeeded(master.host) + " " + master.port))
+                        .orElse(List.of());
             }
         };
     }

@@ -35,8 +35,9 @@ interface ValueType<T> {
 
     /// The text after the directive's name in a configuration file, one entry for each line that the value needs.
     default List<String> lines(T value) {
-        return List.of(
-                takesWords() && !print(value).isEmpty() ? print(value) : ConfigWords.quoteIfNeeded(print(value)));
+        var text = print(value);
+        var words = takesWords() ? List.of(text.split(" ", -1)) : List.of(text);
+        return List.of(words.stream().map(ConfigWords::quoteIfNeeded).collect(Collectors.joining(" ")));
     }
 
     /// Creates a type for single-word values from a parser and a printer.

@@ -92,4 +92,26 @@ class ConfigRewriteTest {
                 ConfigException.class, () -> NodeDirectives.defaults().rewrite());
         assertEquals("The server is running without a config file", error.reason());
     }
+
+    @Test
+    void wordsCannotBreakTheirLine() throws Exception {
+        var file = Files.createFile(directory.resolve("redis.conf"));
+        var config = NodeDirectives.read(List.of(file.toString()));
+        config.set(
+                List.of(new Assignment("bind", "127.0.0.1 -\"a"), new Assignment("cluster-sentinels", "a\nb:1 c':2")));
+        ReplicationConfig.note(config, Optional.of(new HostAndPort("a 1\nenable-debug-command yes\n#", 1)));
+        assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("cluster-sentinels", "[[]]:1"))));
+        config.rewrite();
+
+        assertEquals(config.all(), NodeDirectives.read(List.of(file.toString())).all());
+    }
+
+    @Test
+    void totalLengthOfValuesIsLimited() throws Exception {
+        var config = NodeDirectives.defaults();
+        var text = "x".repeat(60_000);
+        config.set(List.of(new Assignment("masterauth", text), new Assignment("masteruser", text)));
+
+        assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("locale-collate", text))));
+    }
 }
