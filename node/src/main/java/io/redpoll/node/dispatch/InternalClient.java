@@ -2,9 +2,11 @@ package io.redpoll.node.dispatch;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Caller;
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.store.Access;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -20,11 +22,24 @@ public final class InternalClient implements AutoCloseable {
     /// How many requests are parsed at once. The dispatcher may stop after any of them, and the rest is parsed again.
     private static final int BATCH = 64;
 
+    /// A longer text is parsed one request at a time, because each parsed argument takes heap memory.
+    private static final int BATCH_BYTES_MAX = 512 << 10;
+
+    /// Allows as many arguments as a client's command may have with this heap. Another node may have a larger one.
+    private static final RespLimits LIMITS = new RespLimits(
+            Math.clamp(HeapBudget.COMMANDS.bytesMax() / CommandMemory.ARGUMENT_BYTES, 1, Integer.MAX_VALUE),
+            RespLimits.INTERNAL.argumentBytes(),
+            RespLimits.DEFAULT.inlineBytes(),
+            true);
+
+    /// [#keysInSlot] returns no further keys once their names have this size.
+    private static final int NAMES_BYTES_MAX = 64 << 10;
+
     private final DispatchContext dispatch;
     private final Dispatcher dispatcher;
     private final Session session;
     private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-    private final RespReader reader = new RespReader(RespLimits.INTERNAL);
+    private final RespReader reader = new RespReader(LIMITS);
     private final Requests requests = new Requests();
 
     public InternalClient(DispatchContext dispatch) {
@@ -65,9 +80,9 @@ public final class InternalClient implements AutoCloseable {
         while (from < end) {
             requests.clear();
             reader.forget();
-            reader.read(from, end, requests, BATCH);
+            reader.read(from, end, requests, end - from > BATCH_BYTES_MAX ? 1 : BATCH);
             if (requests.count() == 0) {
-                throw new IllegalArgumentException("a command is incomplete or malformed");
+                throw new IllegalArgumentException("a command is incomplete, malformed, or has too many arguments");
             }
             int done = dispatcher.run(session, requests);
             if (done > 0) {
@@ -77,7 +92,8 @@ public final class InternalClient implements AutoCloseable {
                 comeBack();
             }
         }
-        text.truncate(0);
+        text.clear();
+        requests.shrink();
         return session.reply();
     }
 
@@ -100,7 +116,13 @@ public final class InternalClient implements AutoCloseable {
             try {
                 access.begin(database, Access.BEFORE_ALL);
                 access.reaping(false);
-                access.keys().keysInSlot(slot, max, (key, type) -> keys.add(key.toBytes()));
+                var bytes = new int[1];
+                access.keys().keysInSlot(slot, max, (key, type) -> {
+                    if (bytes[0] < NAMES_BYTES_MAX) {
+                        keys.add(key.toBytes());
+                        bytes[0] += key.length();
+                    }
+                });
             } finally {
                 keyspace.locks().unlock(slot);
             }

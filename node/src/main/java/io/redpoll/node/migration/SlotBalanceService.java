@@ -56,7 +56,8 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
         };
     }
 
-    private void addLoads(SlotLoadsReply.Builder reply) {
+    /// Runs for one call at a time, because a reply takes much heap, and may wait for the lock of a slot.
+    private synchronized void addLoads(SlotLoadsReply.Builder reply) {
         var slots = dispatch.state().slots();
         var access = dispatch.keyspace().access();
         try {

@@ -1,12 +1,14 @@
 package io.redpoll.node.migration;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.Unpooled;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.error.ErrorText;
@@ -26,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +50,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// How often to check that. The check runs only for a confirmation, and does not justify a listener on each
     /// acknowledgement of a replica.
     private static final long LOOK_NS = TimeUnit.MICROSECONDS.toNanos(200);
+
+    /// How long to wait for memory, like the writes of clients.
+    private static final long ROOM_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     private static final String OVER = "the transfer is over";
     private static final String NOT_SAFE =
@@ -82,6 +88,12 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
     @Override
     public void deleteCopies(DeleteCopiesRequest request, StreamObserver<DeleteCopiesReply> reply) {
+        if (request.getSlot() < 0 || request.getSlot() >= HashSlot.COUNT) {
+            reply.onError(Status.INVALID_ARGUMENT
+                    .withDescription("Invalid or out of range slot")
+                    .asException());
+            return;
+        }
         var refusal = request.getKeysCount() > 0 ? deleteKeys(request) : deleteCopies(request.getSlot());
         reply.onNext(DeleteCopiesReply.newBuilder()
                 .setRefusal(refusal == null ? "" : refusal)
@@ -228,11 +240,11 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             }
         }
 
-        /// Returns whether the commands fit. The buffer needs room for a copy of itself, to grow and to be stored.
+        /// Returns whether the commands fit. They need room for two more copies: in the data and in the journal.
         private boolean chargeBuffer(int bytes) {
             ownBufferedBytes += bytes;
             long total = bufferedBytes.addAndGet(bytes);
-            return total <= BUFFERED_BYTES_MAX && MemoryCeiling.PROCESS.hasRoom(total);
+            return total <= BUFFERED_BYTES_MAX && hasRoomSoon(MemoryCeiling.PROCESS, 2 * total);
         }
 
         private void releaseBuffer() {
@@ -373,10 +385,19 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         return "";
     }
 
+    /// Waits for room, because a shortage usually ends when the journal is written or memory is defragmented.
+    static boolean hasRoomSoon(MemoryCeiling ceiling, long bytes) {
+        return holdsWithin(ROOM_NS_MAX, () -> ceiling.hasRoom(bytes));
+    }
+
     private boolean isSafeSoon(long position) {
+        return holdsWithin(SAFE_NS_MAX, () -> isSafe.test(position));
+    }
+
+    private static boolean holdsWithin(long timeoutNs, BooleanSupplier condition) {
         long beganNs = System.nanoTime();
-        while (!isSafe.test(position)) {
-            if (System.nanoTime() - beganNs > SAFE_NS_MAX) {
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - beganNs > timeoutNs) {
                 return false;
             }
             LockSupport.parkNanos(LOOK_NS);

@@ -290,7 +290,12 @@ final class SlotSender implements AutoCloseable {
 
         @Override
         public void onNext(SlotsReceived received) {
-            if (received.getRefusal().isEmpty()) {
+            if (isOver) {
+                return;
+            }
+            if (received.getRefusal().isEmpty() && !answers.isEmpty()) {
+                end("the target sends confirmations that were not requested");
+            } else if (received.getRefusal().isEmpty()) {
                 answers.add(new Answer(received, ""));
             } else {
                 end(received.getRefusal());

@@ -1,15 +1,20 @@
 package io.redpoll.node.migration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.server.StallingDisk;
 import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
+import io.redpoll.proto.rpc.DeleteCopiesRequest;
 import io.redpoll.proto.rpc.SlotData;
 import io.redpoll.proto.rpc.SlotReceiverGrpc;
 import io.redpoll.proto.rpc.SlotsReceived;
@@ -19,6 +24,7 @@ import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -205,5 +211,28 @@ class SlotReceiverTest {
             @Override
             public void onCompleted() {}
         };
+    }
+
+    @Test
+    void receiverWaitsUntilAShortageOfMemoryIsOver() {
+        var readings = new AtomicInteger();
+        var ceiling =
+                new MemoryCeiling(256 << 20, () -> readings.incrementAndGet() < 3 ? 256 << 20 : 0, System::nanoTime);
+
+        assertTrue(SlotReceiver.hasRoomSoon(ceiling, 1 << 20));
+    }
+
+    @Test
+    void invalidSlotIsRefused() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var request = DeleteCopiesRequest.newBuilder().setSlot(16_384).build();
+
+            var error = assertThrows(
+                    StatusRuntimeException.class,
+                    () -> SlotReceiverGrpc.newBlockingStub(channel).deleteCopies(request));
+            assertEquals(Status.Code.INVALID_ARGUMENT, error.getStatus().getCode());
+            channel.shutdownNow();
+        }
     }
 }
