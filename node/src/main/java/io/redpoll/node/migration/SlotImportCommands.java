@@ -115,7 +115,7 @@ public final class SlotImportCommands implements Family {
         for (var each : all) {
             call.reply().map(12);
             field(call, "id", each.name);
-            field(call, "slots", SlotMigrationCommands.text(each.ranges));
+            field(call, "slots", SlotMigrationCommands.text(each.ranges()));
             field(call, "source", each.source);
             field(call, "dest", each.target);
             field(call, "operation", each.target.equals(state.slots().self()) ? "import" : "migrate");

@@ -21,6 +21,7 @@ import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,9 @@ public final class SlotImports implements AutoCloseable {
     private final PeerChannels peers;
     private final Clock clock;
 
+    /// Each import has a thread and a connection, which last for a moment after it was cancelled.
+    private final Semaphore threads = new Semaphore(KEPT);
+
     /// The latest first.
     @GuardedBy("this")
     private final Deque<SlotMigration> imports = new ArrayDeque<>();
@@ -62,17 +66,18 @@ public final class SlotImports implements AutoCloseable {
         var slots = state.slots();
         var source = source(slots, wanted);
         for (var other : imports) {
-            if (!other.state().isOver() && SlotRanges.of(other.ranges).intersects(wanted)) {
+            if (!other.state().isOver() && SlotRanges.of(other.ranges()).intersects(wanted)) {
                 throw CommandException.error("overlapping import exists for slot range: "
                         + SlotMigrationCommands.text(SlotRanges.ranges(wanted)));
             }
         }
+        if (!threads.tryAcquire()) {
+            throw CommandException.error("too many imports are in progress, try again later");
+        }
         var begun = new SlotMigration(
                 SlotMigrations.newName(), wanted, source, slots.self(), RateLimit.NONE, clock.nowMs());
         imports.addFirst(begun);
-        while (imports.size() > KEPT && imports.getLast().state().isOver()) {
-            imports.removeLast();
-        }
+        SlotMigration.trim(imports, KEPT);
         var shard = Objects.requireNonNull(slots.shardOfNode(source)).getId();
         Thread.ofVirtual().name("slot import").start(new Import(begun, shard));
         return begun.name;
@@ -161,6 +166,7 @@ public final class SlotImports implements AutoCloseable {
                 // The source gives up by itself if it cannot reach this node.
             } finally {
                 disconnect();
+                threads.release();
             }
         }
 

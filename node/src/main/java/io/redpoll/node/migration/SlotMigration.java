@@ -3,12 +3,19 @@ package io.redpoll.node.migration;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.SlotRange;
 import java.util.BitSet;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// A migration of slots to another shard, and its progress. Safe for any thread.
 final class SlotMigration {
+    /// The most heap memory of a migration, with its slots and its messages.
+    static final int HEAP_BYTES = 7 << 10;
+
+    /// A message may list many slots, or come from another node.
+    private static final int MESSAGE_LENGTH_MAX = 500;
+
     enum State {
         QUEUED("queued"),
         MOVING("moving"),
@@ -31,8 +38,6 @@ final class SlotMigration {
     /// An id like Valkey's: 40 hexadecimal digits.
     final String name;
 
-    final List<SlotRange> ranges;
-
     /// Id of the source node.
     final String source;
 
@@ -43,6 +48,7 @@ final class SlotMigration {
     final long rateMax;
 
     final long createdMs;
+    private final BitSet all;
     private final BitSet left;
     private long keys;
     private State state = State.QUEUED;
@@ -61,13 +67,17 @@ final class SlotMigration {
 
     SlotMigration(String name, BitSet slots, String source, String target, long rateMax, long nowMs) {
         this.name = name;
-        this.ranges = SlotRanges.ranges(slots);
+        this.all = (BitSet) slots.clone();
         this.source = source;
         this.target = target;
         this.rateMax = rateMax;
         this.left = (BitSet) slots.clone();
         this.createdMs = nowMs;
         this.updatedMs = nowMs;
+    }
+
+    List<SlotRange> ranges() {
+        return SlotRanges.ranges(all);
     }
 
     synchronized BitSet left() {
@@ -88,11 +98,11 @@ final class SlotMigration {
     synchronized void enter(State next, String why, long nowMs) {
         if (!state.isOver()) {
             state = next;
-            message = why;
+            message = shortened(why);
             updatedMs = nowMs;
             startedMs = startedMs == 0 && next == State.MOVING ? nowMs : startedMs;
             endedMs = next.isOver() ? nowMs : 0;
-            lastError = next == State.FAILED || next == State.CANCELLED ? why : lastError;
+            lastError = next == State.FAILED || next == State.CANCELLED ? message : lastError;
         }
     }
 
@@ -120,7 +130,7 @@ final class SlotMigration {
     /// Called if the sentinels' answer is overdue.
     synchronized void inDoubt(String reason) {
         if (commit != null) {
-            message = reason;
+            message = shortened(reason);
             commit.complete(reason + ". The migration ends when they answer");
         }
     }
@@ -140,8 +150,26 @@ final class SlotMigration {
     /// Records an attempt that has moved nothing. Another attempt follows.
     synchronized void failedOnce(String reason) {
         retries++;
-        lastError = reason;
+        lastError = shortened(reason);
         message = state.isOver() ? message : left.cardinality() + " slots left";
+    }
+
+    private static String shortened(String text) {
+        int half = MESSAGE_LENGTH_MAX / 2;
+        return text.length() <= MESSAGE_LENGTH_MAX
+                ? text
+                : text.substring(0, half) + "..." + text.substring(text.length() - half);
+    }
+
+    /// Removes the oldest migrations that are over, until at most `kept` are left.
+    ///
+    /// @param history the latest first
+    static void trim(Deque<SlotMigration> history, int kept) {
+        for (var oldest = history.descendingIterator(); history.size() > kept && oldest.hasNext(); ) {
+            if (oldest.next().state().isOver()) {
+                oldest.remove();
+            }
+        }
     }
 
     /// Records for how long commands on some of the slots were held back.

@@ -17,7 +17,9 @@ import io.redpoll.proto.rpc.SlotRange;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Valkey's commands for moving whole slots to another shard.
 public final class SlotMigrationCommands implements Family {
@@ -75,6 +77,7 @@ public final class SlotMigrationCommands implements Family {
                 throw CommandException.SYNTAX;
             }
             wanted.add(migrations.plan(ranges, call.at(at + 1).toString(), rateMax));
+            SlotMigrations.requireFew(wanted.size());
             at += 2;
         }
         migrations.begin(wanted);
@@ -131,7 +134,7 @@ public final class SlotMigrationCommands implements Family {
             reply.map(12);
             field(call, "name", migration.name);
             field(call, "operation", "EXPORT");
-            field(call, "slot_ranges", text(migration.ranges));
+            field(call, "slot_ranges", text(migration.ranges()));
             field(call, "target_node", migration.target);
             field(call, "source_node", migration.source);
             field(call, "create_time", migration.createdMs / 1000);
@@ -178,10 +181,21 @@ public final class SlotMigrationCommands implements Family {
                 outcomes.stream().filter(outcome -> outcome.getNow("") != null).findFirst();
         if (open.isEmpty()) {
             call.reply().ok();
-        } else if (call.mayWait()) {
-            PendingOutcome.await(call, open::get);
-        } else {
+        } else if (!tryAwait(call, open.get())) {
             throw CommandException.error("Some slots may still move: the migration ends when the sentinels answer");
+        }
+    }
+
+    /// Returns false if the call cannot wait. It must not fail with "try again", because it has taken effect.
+    private static boolean tryAwait(Call call, CompletableFuture<@Nullable String> outcome) {
+        if (!call.mayWait()) {
+            return false;
+        }
+        try {
+            PendingOutcome.await(call, () -> outcome);
+            return true;
+        } catch (CommandException tooMuchWork) {
+            return false;
         }
     }
 }

@@ -10,6 +10,7 @@ import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.AssignSlots;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
@@ -63,7 +64,10 @@ public final class SlotMigrations implements AutoCloseable {
     /// The pause after a failed attempt, in which the target can delete copies or get a new master.
     private static final long RETRY_MS = 500;
 
-    private static final int KEPT = 1_000;
+    /// The most migrations, finished or not.
+    private static final int KEPT =
+            Math.clamp(HeapBudget.MIGRATIONS.bytesMax() * 2 / 3 / SlotMigration.HEAP_BYTES, 100, 1_000);
+
     private static final int NAME_BYTES = 20;
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -105,6 +109,9 @@ public final class SlotMigrations implements AutoCloseable {
 
     /// Like [#plan(BitSet, String, long)], for a migration whose name another node has chosen.
     SlotMigration plan(String name, BitSet wanted, String target, long rateMax) {
+        if (name.length() > 2 * NAME_BYTES) {
+            throw CommandException.error("The name of the migration is too long");
+        }
         var slots = dispatch.state().slots();
         requireOwned(slots, wanted);
         requireTarget(slots, target);
@@ -143,6 +150,8 @@ public final class SlotMigrations implements AutoCloseable {
     ///
     /// @throws CommandException if an unfinished migration includes some of the same slots; then none is started
     synchronized void begin(List<SlotMigration> wanted) {
+        requireFew(wanted.size()
+                + migrations.stream().filter(each -> !each.state().isOver()).count());
         for (var migration : wanted) {
             requireNotMigrating(migration);
         }
@@ -151,10 +160,15 @@ public final class SlotMigrations implements AutoCloseable {
                     former.name.equals(migration.name) && former.state().isOver());
             migrations.addFirst(migration);
         }
-        while (migrations.size() > KEPT && migrations.getLast().state().isOver()) {
-            migrations.removeLast();
-        }
+        SlotMigration.trim(migrations, KEPT);
         startMover();
+    }
+
+    /// @throws CommandException if so many migrations may not be unfinished at once
+    static void requireFew(long count) {
+        if (count > KEPT) {
+            throw CommandException.error("At most " + KEPT + " slot migrations can be in progress");
+        }
     }
 
     @GuardedBy("this")
@@ -299,7 +313,7 @@ public final class SlotMigrations implements AutoCloseable {
                 Level.INFO,
                 "Slots {0} have moved to {1}:{2} with {3} keys. Commands on them waited {4} ms at most",
                 new Object[] {
-                    SlotRanges.text(migration.ranges),
+                    SlotRanges.text(migration.ranges()),
                     target.getHost(),
                     Integer.toString(target.getPort()),
                     Long.toString(migration.keys()),

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.util.internal.PlatformDependent;
+import io.redpoll.node.command.BackgroundWork;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.TransferSlots.Step;
 import io.redpoll.testing.Await;
@@ -201,5 +203,40 @@ class SlotMigrationsTest {
         migrateUntil("success");
 
         assertEquals(":1", cluster.atTarget.ask("EXISTS {k}"));
+    }
+
+    @Test
+    void cancellationDoesNotAskToTryAgain() throws IOException {
+        cluster.holdProposals(proposal -> proposal.getTransfer().getStep() == Step.COMMIT);
+        migrate("");
+        cluster.awaitHeldProposal();
+        var work = BackgroundWork.begin(HeapBudget.COMMANDS.bytesMax() / 8);
+        try {
+            var reply = cluster.atSource.ask("CLUSTER CANCELSLOTMIGRATIONS");
+            assertTrue(reply.startsWith("-ERR Some slots may still move"), reply);
+        } finally {
+            work.end();
+        }
+    }
+
+    @Test
+    void unfinishedMigrationsAreLimited() throws IOException {
+        var command = new StringBuilder("CLUSTER MIGRATESLOTS");
+        for (int slot = 0; slot <= 1000; slot++) {
+            command.append(" SLOTSRANGE %d %d NODE %s".formatted(slot, slot, cluster.targetId));
+        }
+        var reply = cluster.atSource.ask(command.toString());
+        assertTrue(reply.startsWith("-ERR At most"), reply);
+    }
+
+    @Test
+    void unfinishedImportsAreLimited() throws IOException {
+        cluster.holdProposals(proposal -> true);
+        for (int slot = 0; slot < 32; slot++) {
+            cluster.atTarget.ask("CLUSTER MIGRATION IMPORT " + slot + " " + slot);
+        }
+        assertEquals(
+                "-ERR too many imports are in progress, try again later",
+                cluster.atTarget.ask("CLUSTER MIGRATION IMPORT 32 32"));
     }
 }
