@@ -16,12 +16,19 @@ final class RespCursor {
 
     private final long address;
     private final long limit;
+    private final int keptMax;
     private Slice[] arguments = new Slice[8];
     private int count;
     private long wrongAt;
     private long number;
 
     RespCursor(long address, long limit) {
+        this(address, limit, Integer.MAX_VALUE);
+    }
+
+    /// @param keptMax how many [arguments][#arguments()] of a command the caller needs. Each takes heap memory
+    RespCursor(long address, long limit, int keptMax) {
+        this.keptMax = keptMax;
         this.address = address;
         this.limit = limit;
         Arrays.setAll(arguments, i -> new Slice());
@@ -40,7 +47,6 @@ final class RespCursor {
         }
         count = (int) number;
         for (int i = 0; i < count; i++) {
-            reserve(i + 1); // grown step by step, because the number may be damaged
             long header = at;
             at = header(at, '$');
             if (at < 0) {
@@ -52,7 +58,10 @@ final class RespCursor {
             if (number + 2 > limit - at) {
                 return INCOMPLETE;
             }
-            arguments[i].point(address + at, (int) number);
+            if (i < keptMax) {
+                reserve(i + 1); // grown step by step, because the number may be damaged
+                arguments[i].point(address + at, (int) number);
+            }
             at += number;
             if (byteAt(at) != '\r' || byteAt(at + 1) != '\n') {
                 return malformed(at);
