@@ -27,6 +27,7 @@ final class AofBatch {
     private static final byte[] LINE_END = bytes("\r\n");
     private static final int NO_DB = -1;
 
+    private final Arena arena = Arena.ofShared();
     private final ByteBuffer buffer;
     private final long address;
     private final AnnotationChecksum chain = new AnnotationChecksum();
@@ -43,7 +44,7 @@ final class AofBatch {
 
     /// @param epoch the epoch of the record that precedes the batch's first record
     AofBatch(long epoch) {
-        var memory = Arena.ofAuto().allocate(BYTES_MAX + AROUND_BYTES, 64);
+        var memory = arena.allocate(BYTES_MAX + AROUND_BYTES, 64);
         buffer = memory.asByteBuffer();
         address = memory.address();
         this.epoch = epoch;
@@ -205,5 +206,12 @@ final class AofBatch {
 
     private ByteBuffer range(int from, int to) {
         return buffer.slice(from, to - from);
+    }
+
+    /// Frees the buffer. The garbage collector would do so too late if `appendonly` is switched often.
+    void release() {
+        if (arena.scope().isAlive()) {
+            arena.close();
+        }
     }
 }

@@ -175,7 +175,6 @@ public final class AofWriter implements AutoCloseable {
         this.position = position;
         this.epochs = epochs;
         this.manifest = Manifest.EMPTY;
-        this.batch = new AofBatch(epochs.epoch());
         this.generation = journal.file().generation();
         disk.createDirectories(directory);
         var opened = journal.reader(position, false);
@@ -183,6 +182,7 @@ public final class AofWriter implements AutoCloseable {
             throw new IllegalStateException("the journal ends at %d, not at %d".formatted(journal.end(), position));
         }
         this.reader = opened;
+        this.batch = new AofBatch(epochs.epoch());
         this.thread = Thread.ofPlatform().name("aof").daemon(true).unstarted(this::run);
         journal.activate();
         journal.file().writtenTo(position, generation);
@@ -332,7 +332,10 @@ public final class AofWriter implements AutoCloseable {
         }
         var last = rewrite;
         if (last != null) {
-            last.abort();
+            // Waits for a commit in progress, which fails if this call or the next writer deletes its files.
+            synchronized (files) {
+                last.abort();
+            }
         }
         var error = failure;
         if (error != null) {
@@ -387,6 +390,7 @@ public final class AofWriter implements AutoCloseable {
 
     private void release() {
         reader.close();
+        batch.release();
         var increment = current;
         if (increment != null) {
             try {
