@@ -47,7 +47,7 @@ public final class Recovery implements AutoCloseable {
 
     private volatile JournalConfig config;
 
-    /// Whether the data is loaded. Until then, files must not be created or replaced.
+    /// Whether the data is loaded, and no rollback is in progress. If not, settings must not create or replace files.
     private boolean isLoaded;
 
     private final Supplier<SnapshotConfig> snapshots;
@@ -105,15 +105,21 @@ public final class Recovery implements AutoCloseable {
     /// @throws IOException if the files cannot be used as they are; the message says what to do
     public @Nullable AofLoadResult start(Runnable afterCommand) throws IOException {
         var loaded = loadAtStart(afterCommand);
-        synchronized (this) {
-            isLoaded = true;
-            try {
-                configure(config);
-            } catch (ConfigException e) {
-                throw new IOException(e.reason(), e);
-            }
-        }
+        applySettings();
         return loaded;
+    }
+
+    private synchronized void deferSettings() {
+        isLoaded = false;
+    }
+
+    private synchronized void applySettings() throws IOException {
+        isLoaded = true;
+        try {
+            configure(config);
+        } catch (ConfigException e) {
+            throw new IOException(e.reason(), e);
+        }
     }
 
     private @Nullable AofLoadResult loadAtStart(Runnable afterCommand) throws IOException {
@@ -335,12 +341,18 @@ public final class Recovery implements AutoCloseable {
     /// reloads the data as it was at that position. Used by a follower whose new leader never received these
     /// writes.
     ///
-    /// @return false if there is no file, or it cannot be truncated there; nothing was changed then
+    /// @return false if there is no complete file, or it cannot be truncated there; nothing was changed then
     public boolean cutTo(long offset) throws IOException {
-        var writing = writer;
-        if (writing == null) {
-            return false;
+        deferSettings();
+        try {
+            var writing = writer;
+            return writing != null && writing.isComplete() && cutTo(offset, writing);
+        } finally {
+            applySettings();
         }
+    }
+
+    private boolean cutTo(long offset, AofWriter writing) throws IOException {
         requireRoom();
         long lost = journal.end() - offset;
         writing.close();

@@ -102,6 +102,16 @@ class RewriterTest {
     }
 
     @Test
+    void incompleteFileIsNotRolledBack() throws Exception {
+        try (var recovery = recovery()) {
+            recovery.start(() -> {});
+            journal.resetTo(1024, journal.epochs());
+
+            assertFalse(recovery.cutTo(512));
+        }
+    }
+
+    @Test
     void afterThreeFailuresTheNextAttemptWaits() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
