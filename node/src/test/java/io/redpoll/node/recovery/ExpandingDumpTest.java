@@ -8,6 +8,7 @@ import io.redpoll.node.dispatch.ModelNode;
 import io.redpoll.node.rdb.Lzf;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
 import java.io.ByteArrayOutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
@@ -118,8 +119,7 @@ class ExpandingDumpTest {
         }
     }
 
-    @Test
-    void fieldsOfAStreamTakeNoHeap() {
+    private static byte[] streamWithManyFields() {
         var names = ByteBuffer.allocate(6).order(ByteOrder.LITTLE_ENDIAN);
         names.put((byte) 0xf3).putInt(ENTRIES / 2).put((byte) 5);
         var half = repeated("01 01", ENTRIES / 2);
@@ -128,8 +128,25 @@ class ExpandingDumpTest {
         // One chunk with the id 1-1. After it come the number of entries (1), the last id, and the number of groups
         // (0).
         var chunk = joined(hex("0f 01 10 0000000000000001 0000000000000001"), listpack(master, entry));
+        return payload(chunk, hex("01 0101 00"));
+    }
+
+    @Test
+    void fieldsOfAStreamTakeNoHeap() {
         try (var node = new ModelNode()) {
-            restores(node, "stream", payload(chunk, hex("01 0101 00")));
+            restores(node, "stream", streamWithManyFields());
+        }
+    }
+
+    @Test
+    void streamEntryNeedsTheHeapOfItsXadd() {
+        var others = HeapBudget.COMMANDS.open();
+        others.charge(others.bytesMax() - ENTRIES);
+        try (var node = new ModelNode()) {
+            var reply = node.ask("RESTORE", "k", "0", streamWithManyFields());
+            assertTrue(reply.startsWith("-OOM"), reply);
+        } finally {
+            others.release(others.usedBytes());
         }
     }
 
