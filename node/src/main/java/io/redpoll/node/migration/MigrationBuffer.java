@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.KeyCommandWriter;
 import io.redpoll.node.command.PartialCopy;
+import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
@@ -26,11 +27,16 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     /// This many pieces are always allowed, so that slots can move away from a node that is short of memory.
     private static final int UNCHECKED_PIECES = 16;
 
+    /// The limit if there is no ceiling. Commands repeat their key, so they may be far larger than their value.
+    private static final long BYTES_MAX =
+            Math.max(Integer.MAX_VALUE, ProcessMemoryLimit.ofMachine().bytes() / 3);
+
     private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
     private final KeyCommandWriter keys = new KeyCommandWriter(text, this::endIfFull);
     private final Queue<ByteBuf> full = new ArrayDeque<>();
     private final MemoryCeiling ceiling;
     private long addedBytes;
+    private long fullBytes;
 
     MigrationBuffer(MemoryCeiling ceiling) {
         this.ceiling = ceiling;
@@ -75,6 +81,7 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
 
     private void endIfFull() {
         if (text.size() >= PIECE_BYTES) {
+            fullBytes += text.size();
             full.add(text.take());
             requireRoom(PIECE_BYTES);
             text.reserve(PIECE_BYTES + PIECE_BYTES / 4); // so that it need not grow, unless its last command is large
@@ -82,7 +89,8 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     }
 
     private void requireRoom(long bytes) {
-        if (full.size() + bytes / PIECE_BYTES > UNCHECKED_PIECES && (ceiling.isNear() || !ceiling.hasRoom(bytes))) {
+        if ((fullBytes + bytes) / PIECE_BYTES > UNCHECKED_PIECES
+                && (fullBytes > BYTES_MAX || ceiling.isNear() || !ceiling.hasRoom(bytes))) {
             var reason = "not enough memory to copy a large value";
             throw new UncheckedIOException(reason, new IOException(reason));
         }
@@ -96,7 +104,12 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     /// Returns the next piece, which the caller must release; null if there is none.
     @Nullable
     ByteBuf take() {
-        return full.isEmpty() ? text.take() : full.poll();
+        var piece = full.poll();
+        if (piece == null) {
+            return text.take();
+        }
+        fullBytes -= piece.readableBytes();
+        return piece;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.redpoll.node.recovery;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.file.PrivateFiles;
 import io.redpoll.proto.process.MemoryCeiling;
@@ -19,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The pieces of a snapshot that wait to be written or sent, in order. Used by one thread at a time.
 ///
-/// A value is encoded whole while its slot is locked, so its pieces cannot wait for a replica. If the process has a
-/// memory limit, pieces that do not fit go to an unlinked temporary file. If that fails, methods throw
-/// [UncheckedIOException], and the snapshot is incomplete.
+/// A value is encoded whole while its slot is locked, so its pieces cannot wait for a replica. Pieces that do not fit
+/// go to an unlinked temporary file. If that fails, methods throw [UncheckedIOException], and the snapshot is
+/// incomplete.
 final class PieceQueue implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(PieceQueue.class.getName());
 
@@ -33,6 +34,9 @@ final class PieceQueue implements AutoCloseable {
 
     /// The limit of the file, as a multiple of the ceiling. Commands repeat their key, so they have no other bound.
     private static final int FILE_CEILINGS_MAX = 16;
+
+    /// Without a ceiling, the file may be as large as the machine's memory, and the queue may take its buffers.
+    private static final ProcessMemoryLimit MACHINE = ProcessMemoryLimit.ofMachine();
 
     /// @param bytes null if the piece is in the file
     private record Entry(@Nullable ByteBuf bytes, int length) {}
@@ -75,12 +79,12 @@ final class PieceQueue implements AutoCloseable {
     }
 
     private boolean fitsInMemory(long bytes) {
-        long share = ceiling.bytes() / CEILING_PARTS;
+        long share = ceiling.bytes() == 0 ? MACHINE.bufferBytes() : ceiling.bytes() / CEILING_PARTS;
         return share == 0 || bytes <= MEMORY_BYTES_MIN || (bytes <= share && ceiling.hasRoom(share));
     }
 
     private void write(ByteBuf piece) throws IOException {
-        if (writePosition > FILE_CEILINGS_MAX * ceiling.bytes()) {
+        if (writePosition > (ceiling.bytes() == 0 ? MACHINE.bytes() : FILE_CEILINGS_MAX * ceiling.bytes())) {
             throw new IOException("the file has reached %d bytes".formatted(writePosition));
         }
         long end = writePosition;
