@@ -9,6 +9,7 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -248,6 +249,7 @@ public final class KeyMigrator implements AutoCloseable {
             ask(client, wanted.database(), UNWATCH);
             long bytes = look(client, wanted, progress.items.get(progress.done));
             while (bytes < GROUP_BYTES
+                    && MemoryCeiling.PROCESS.hasRoom(bytes)
                     && end < progress.items.size()
                     && end < progress.done + GROUP_KEYS
                     && begin(wanted, progress.items.get(end))) {
