@@ -31,6 +31,12 @@ public final class ClusterScanCommands implements Family {
     /// A DEL gets no more keys once their names have this size, because they are copied to the heap.
     private static final int BYTES_IN_A_DEL = 256 << 10;
 
+    /// The bytes of RESP around a key, with its share of the command's name.
+    private static final int KEY_FRAMING_BYTES = 12;
+
+    /// A record is in the call, in its transaction, and in the journal.
+    private static final int COPIES_OF_A_RECORD = 3;
+
     private static final int STEPS_TO_DELETE = 5;
     private static final int ANY_SLOT = -1;
     private static final int CURSOR_BYTES_MAX = 100;
@@ -162,9 +168,7 @@ public final class ClusterScanCommands implements Family {
         }
         var keys = call.keys();
         call.expect(STEPS_TO_DELETE * keys.countInSlot(slot));
-        long[] bytes = {0};
-        keys.keysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += Long.BYTES + key.length());
-        call.memory().reserve(2 * bytes[0]); // for the record, and for its copy in the journal
+        reserveRecord(call, slot);
         var copy = new NativeBytes();
         for (var names = nextNames(call, slot); !names.isEmpty(); names = nextNames(call, slot)) {
             var record = call.journalAs(1 + names.size());
@@ -176,6 +180,15 @@ public final class ClusterScanCommands implements Family {
             }
         }
         call.reply().ok();
+    }
+
+    /// Makes room for the names of all keys of a slot, so that the command cannot fail half-way for lack of it.
+    private static void reserveRecord(Call call, int slot) {
+        var bytes = new long[1];
+        call.keys().keysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += KEY_FRAMING_BYTES + key.length());
+        call.expectBytes(bytes[0]);
+        call.memory().reserve(COPIES_OF_A_RECORD * bytes[0]);
+        call.record().reserve(bytes[0]);
     }
 
     private static List<byte[]> nextNames(Call call, int slot) {

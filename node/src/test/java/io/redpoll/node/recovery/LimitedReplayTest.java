@@ -111,4 +111,23 @@ class LimitedReplayTest {
         }
         assertAfterRestart("$small", "GET b");
     }
+
+    @Test
+    void flushslotNeedsRoomForItsRecord() throws IOException {
+        try (var master =
+                        NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--cluster-enabled", "yes");
+                var client = new RespClient(master.port)) {
+            assertEquals("+OK", client.ask("CLUSTER ADDSLOTSRANGE 0 16383"));
+            Await.until("the slots are served", () -> client.ask("SET {k} v").equals("+OK"));
+            for (int i = 0; i < 850; i++) {
+                client.ask("SET {k}" + i + "x".repeat(60_000) + " v");
+            }
+            var size = client.ask("DBSIZE");
+
+            var reply = client.ask("CLUSTER FLUSHSLOT 7629");
+
+            assertTrue(reply.startsWith("-OOM"), reply);
+            assertEquals(size, client.ask("DBSIZE"));
+        }
+    }
 }
