@@ -41,8 +41,8 @@ public final class Config {
     private static final Set<String> KNOWN_SECRETS =
             Set.of("requirepass", "masterauth", "masteruser", "tls-key-file-pass", "tls-client-key-file-pass");
 
-    /// The most characters in all values that CONFIG SET can change. Writing and reading the file takes many times as
-    /// much heap.
+    /// The most characters in all values that CONFIG SET can change. Writing and reading the file takes many times
+    /// as much heap.
     private static final int CHANGEABLE_LENGTH_MAX = 128 << 10;
 
     private final Map<String, Setting<?>> byName = new HashMap<>();

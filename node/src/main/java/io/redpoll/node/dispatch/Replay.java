@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// they stay in order. A command that does not have exactly one key, or has very many arguments, runs alone, after all
 /// commands before it. No other thread may use the keyspace meanwhile.
 ///
-/// With a memory limit there is only one lane. Otherwise a lane could write before another one has deleted, and the
-/// data would grow beyond what the node ever held.
+/// With a memory limit there is only one lane. Otherwise a lane could write before another one has deleted, and
+/// the data would grow beyond what the node ever held.
 ///
 /// Used by the thread that reads the file.
 public final class Replay implements AutoCloseable {

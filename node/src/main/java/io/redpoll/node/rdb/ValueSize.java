@@ -26,7 +26,7 @@ public final class ValueSize implements RdbSink {
     /// The flags, the id and the counters of an entry in a stream.
     private static final int ENTRY_BYTES = 12;
 
-    private final long listElementBytes;
+    private final int listElementBytes;
     private final long streamEntryBytes;
     private long bytes;
     private int entryWordsMax;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The pieces of a snapshot that wait to be written or sent, in order. Used by one thread at a time.
 ///
-/// A value is encoded whole while its slot is locked, so its pieces cannot wait for a replica. Pieces that do not fit
-/// go to an unlinked temporary file. If that fails, methods throw [UncheckedIOException], and the snapshot is
+/// A value is encoded whole while its slot is locked, so its pieces cannot wait for a replica. Pieces that do not
+/// fit go to an unlinked temporary file. If that fails, methods throw [UncheckedIOException], and the snapshot is
 /// incomplete.
 final class PieceQueue implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(PieceQueue.class.getName());

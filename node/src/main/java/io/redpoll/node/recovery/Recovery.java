@@ -47,7 +47,8 @@ public final class Recovery implements AutoCloseable {
 
     private volatile JournalConfig config;
 
-    /// Whether the data is loaded, and no rollback is in progress. If not, settings must not create or replace files.
+    /// Whether the data is loaded, and no rollback is in progress. If not, settings must not create or replace
+    /// files.
     private boolean isLoaded;
 
     private final Supplier<SnapshotConfig> snapshots;

@@ -246,8 +246,9 @@ public final class Streams {
 
     /// Whether a replayed entry should begin a chunk, so that later entries can share its names.
     ///
-    /// A loaded stream has other chunks than the original. If each began with an unusual entry, all others would need
-    /// their own names, and many times the memory. The choice is random, so that no order of entries can cause that.
+    /// A loaded stream has other chunks than the original. If each began with an unusual entry, all others would
+    /// need their own names, and many times the memory. The choice is random, so that no order of entries can
+    /// cause that.
     private boolean shouldShareNames(IntFunction<Slice> words, int from, int pairs) {
         if (access.nowMs() != Access.BEFORE_ALL) {
             return false;
