@@ -1,12 +1,12 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.config.EncodingConfig;
-/// Estimates the memory that a value takes in the store, which may be many times its size in RDB.
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.IntFunction;
 
+/// Estimates the memory that a value takes in the store, which may be many times its size in RDB.
 public final class ValueSize implements RdbSink {
     /// The encoding and the back length of an entry in a listpack.
     private static final int PACKED_BYTES = 2;

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
-/// Values of CONFIG SET that could end a node, or keep it from starting.
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
+/// Values of CONFIG SET that could end a node, or keep it from starting.
 class ExtremeSettingsTest {
     @Test
     void standaloneNodeStartsWithUnusableSentinels() throws IOException {

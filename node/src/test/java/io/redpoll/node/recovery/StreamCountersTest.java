@@ -3,8 +3,8 @@ package io.redpoll.node.recovery;
 import io.redpoll.node.dispatch.ModelNode;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
-/// Closing a [ModelNode] checks that its streams can be loaded from commands and from RDB.
 
+/// Closing a [ModelNode] checks that its streams can be loaded from commands and from RDB.
 class StreamCountersTest {
     /// One chunk with the entry 1-1, which has the field 1 and the value 1.
     private static final String ONE_ENTRY = "01 10 0000000000000001 0000000000000001"
