@@ -407,7 +407,7 @@ public final class LuaTable {
             throw run.error("table overflow");
         }
         long bytes = slotBytes(arrayCount, hashCount == 0 ? 0 : 1 << bits);
-        run.charge(bytes - slotBytes(array.length, nodes.length >> 1));
+        run.charge(OBJECT_BYTES + bytes - bytes());
         var oldArray = array;
         var oldNodes = nodes;
         if (arrayCount != oldArray.length) {

@@ -193,4 +193,16 @@ final class LuaBoundsTest {
             }
         }
     }
+
+    @Test
+    void resizingATableEarnsNoMemory() {
+        assertOutOfMemory("""
+                local t = {}
+                for i = 1, 2e5 do t[1] = 1 t[2] = 1 t[1] = nil t[2] = nil t.x = 1 t.x = nil end
+                return #string.rep('x', 2e6)""");
+    }
+
+    private static void assertOutOfMemory(String source) {
+        assertEquals("error: not enough memory", Scripts.eval(Scripts.run(1 << 20), source));
+    }
 }
