@@ -633,7 +633,6 @@ final class Interpreter {
 
     static void setList(LuaRun run, Coroutine coroutine, CallFrame frame, int at, int count, int batch) {
         int size = count == 0 ? coroutine.top - at - 1 : count;
-        coroutine.top = frame.top;
         var stack = coroutine.stack;
         var table = (LuaTable) java.util.Objects.requireNonNull(stack[at]);
         int last = (batch - 1) * 50 + size;
@@ -643,6 +642,7 @@ final class Interpreter {
         for (int i = size; i > 0; i--) {
             table.put(run, last--, stack[at + i]);
         }
+        coroutine.top = frame.top; // only now, because a count of the memory clears the stack above the top
     }
 
     /// Creates the closure for the CLOSURE instruction at `pc`.

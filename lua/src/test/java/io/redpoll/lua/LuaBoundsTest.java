@@ -205,4 +205,13 @@ final class LuaBoundsTest {
     private static void assertOutOfMemory(String source) {
         assertEquals("error: not enough memory", Scripts.eval(Scripts.run(1 << 20), source));
     }
+
+    @Test
+    void countingMemoryKeepsTheValuesOfATableConstructor() {
+        assertEquals("kept", Scripts.eval(Scripts.run(1 << 20), """
+                local all = {}
+                for i = 1, 5000 do all[i] = i end
+                for i = 1, 50 do assert(({unpack(all)})[5000]) end
+                return 'kept'"""));
+    }
 }
