@@ -13,6 +13,9 @@ public final class BaseLibrary {
     private static final double COLLECTOR_SETTING = 200;
     private static final double BYTES_PER_KILOBYTE = 1024;
 
+    /// The buffer of `load` doubles as it grows, and is copied at the end.
+    private static final long COPIES_OF_READ_TEXT = 3;
+
     private BaseLibrary() {}
 
     /// Adds the functions, `_VERSION` and `_G` to a table of globals.
@@ -37,7 +40,7 @@ public final class BaseLibrary {
         put(run, globals, "setmetatable", BaseLibrary::setMetatable);
         put(run, globals, "tonumber", BaseLibrary::toNumber);
         put(run, globals, "tostring", BaseLibrary::toText);
-        put(run, globals, "type", call -> call.push(LuaString.of(LuaValues.typeName(call.any(1)))));
+        put(run, globals, "type", call -> call.push(call.run().string(LuaValues.typeName(call.any(1)))));
         put(run, globals, "unpack", BaseLibrary::unpack);
         put(run, globals, "xpcall", BaseLibrary::xpcall);
         globals.put(run, "coroutine", CoroutineLibrary.table(run));
@@ -282,12 +285,12 @@ public final class BaseLibrary {
             }
             var bytes = LuaNumbers.asString(piece);
             if (bytes == null || bytes.length() == 0) {
-                run.hold(-text.size());
+                run.hold(-COPIES_OF_READ_TEXT * text.size());
                 return LuaString.wrap(text.toByteArray());
             }
-            run.charge(bytes.length());
+            run.charge(COPIES_OF_READ_TEXT * bytes.length());
             text.writeBytes(bytes.bytes());
-            run.hold(bytes.length());
+            run.hold(COPIES_OF_READ_TEXT * bytes.length());
         }
     }
 

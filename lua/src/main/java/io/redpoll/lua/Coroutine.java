@@ -26,7 +26,10 @@ public final class Coroutine {
     /// handlers.
     private static final int FRAMES_MAX_IN_OVERFLOW = 32768;
 
-    private static final int SLOT_BYTES = 8;
+    /// A reference, and the number that it may refer to.
+    private static final int SLOT_BYTES = 20;
+
+    private static final int UPVALUE_BYTES = 32;
     private static final int FRAME_BYTES = 56;
 
     /// The run that executes this coroutine; null while it is suspended, because another run may resume it.
@@ -60,7 +63,7 @@ public final class Coroutine {
         stack[0] = null;
         frames[0].base = 1;
         top = 1;
-        run.charge(400);
+        run.charge(stackBytes());
     }
 
     LuaRun run() {
@@ -138,7 +141,7 @@ public final class Coroutine {
             }
         }
         var upvalue = new Upvalue(this, index);
-        run().charge(32);
+        run().charge(UPVALUE_BYTES);
         openUpvalues.add(at, upvalue);
         return upvalue;
     }
@@ -169,7 +172,8 @@ public final class Coroutine {
         }
     }
 
-    int stackBytes() {
-        return 200 + stack.length * SLOT_BYTES + frames.length * FRAME_BYTES;
+    long stackBytes() {
+        long upvalueBytes = (long) openUpvalues.size() * UPVALUE_BYTES;
+        return 200 + (long) stack.length * SLOT_BYTES + (long) frames.length * FRAME_BYTES + upvalueBytes;
     }
 }

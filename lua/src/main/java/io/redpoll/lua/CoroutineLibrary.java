@@ -1,5 +1,7 @@
 package io.redpoll.lua;
 
+import java.util.Locale;
+
 /// The functions of `coroutine`.
 final class CoroutineLibrary {
     private CoroutineLibrary() {}
@@ -48,8 +50,7 @@ final class CoroutineLibrary {
         if (coroutine.status != Coroutine.Status.SUSPENDED) {
             from.push(null);
             call.resultsFrom(from.top);
-            from.push(LuaString.of(
-                    "cannot resume " + coroutine.status.name().toLowerCase(java.util.Locale.ROOT) + " coroutine"));
+            from.push(call.run().string("cannot resume " + statusOf(coroutine) + " coroutine"));
             return false;
         }
         if (coroutine.top + count > LuaRun.HOST_STACK_MAX) {
@@ -127,7 +128,11 @@ final class CoroutineLibrary {
     }
 
     private static void status(HostCall call) {
-        call.push(LuaString.of(coroutine(call).status.name().toLowerCase(java.util.Locale.ROOT)));
+        call.push(call.run().string(statusOf(coroutine(call))));
+    }
+
+    private static String statusOf(Coroutine coroutine) {
+        return coroutine.status.name().toLowerCase(Locale.ROOT);
     }
 
     private static void wrap(HostCall call) {

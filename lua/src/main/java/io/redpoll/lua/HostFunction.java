@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
 /// It is called on the thread that started the run, also from inside a coroutine: coroutines have no thread or Java
 /// stack of their own.
 public final class HostFunction extends LuaFunction {
+    /// The approximate memory of a function with its body and a small state.
+    public static final int OBJECT_BYTES = 120;
+
     /// The implementation of a host function.
     @FunctionalInterface
     public interface Body {

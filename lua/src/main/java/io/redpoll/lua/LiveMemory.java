@@ -71,9 +71,9 @@ final class LiveMemory {
                 }
             }
             case HostFunction function -> {
-                if (function.kept.length > 0 && function.visit != visit) {
+                if (function.visit != visit) {
                     function.visit = visit;
-                    bytes += 48L + 8L * function.kept.length;
+                    bytes += HostFunction.OBJECT_BYTES + 8L * function.kept.length;
                     pending.add(function);
                 }
             }

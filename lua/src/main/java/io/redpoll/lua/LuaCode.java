@@ -22,7 +22,7 @@ public final class LuaCode {
 
     /// An upper estimate of the heap that compiling a text takes.
     public static long bytesToCompile(LuaString source) {
-        return 32L * source.length();
+        return 512 + 32L * source.length();
     }
 
     /// The approximate size of the compiled code in bytes, without the content of its strings.

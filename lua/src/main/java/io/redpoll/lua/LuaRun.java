@@ -1,5 +1,6 @@
 package io.redpoll.lua;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -245,6 +246,11 @@ public final class LuaRun {
     public LuaString string(byte[] bytes) {
         charge(40L + bytes.length);
         return LuaString.wrap(bytes);
+    }
+
+    /// Like [#string(byte[])], for a short text.
+    public LuaString string(String text) {
+        return string(text.getBytes(StandardCharsets.UTF_8));
     }
 
     /// Counts the memory of an error that the script is about to catch, because functions create messages without

@@ -214,4 +214,18 @@ final class LuaBoundsTest {
                 for i = 1, 50 do assert(({unpack(all)})[5000]) end
                 return 'kept'"""));
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "string.gsub(('x'):rep(2e5), ('('):rep(32) .. '.*' .. (')'):rep(32), function() end)",
+                "cmsgpack.unpack('\\129\\192\\220\\1\\0' .. ('\\220\\1\\0' .. ('\\144'):rep(256)):rep(256))",
+                "local t = {} for i = 1, 16000 do t[i] = cjson.new().encode end",
+                "local t = {} for i = 1, 32000 do t[i] = type(i) end",
+                "local t = {} for i = 1, 8000 do t[i] = loadstring('') end",
+                "local s = ('x'):rep(7e3) local function f(n, ...) if n > 0 then f(n - 1, s:byte(1, -1)) end end f(9)",
+            })
+    void valuesThatLibraryFunctionsCreateCountAsMemory(String source) {
+        assertOutOfMemory(source);
+    }
 }

@@ -131,7 +131,7 @@ final class JsonSettings {
         if (value < 2) {
             call.push(value == 1);
         } else {
-            call.push(io.redpoll.lua.LuaString.of(names[value]));
+            call.push(call.run().string(names[value]));
         }
         return value;
     }

@@ -19,6 +19,7 @@ final class LibraryTable {
     }
 
     LibraryTable add(String name, HostFunction.Body body) {
+        run.charge(HostFunction.OBJECT_BYTES);
         return add(name, new HostFunction(body));
     }
 

@@ -173,6 +173,8 @@ final class MessagePackReader {
         } else if (parent.hasKey) {
             if (isKey(parent.key)) {
                 parent.table.put(call.run(), parent.key, table);
+            } else {
+                call.push(table); // so that its memory counts until the error is raised
             }
         } else {
             parent.table.put(call.run(), table, true);

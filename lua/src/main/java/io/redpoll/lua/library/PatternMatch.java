@@ -274,6 +274,10 @@ final class PatternMatch {
         var captures = new @Nullable Object[valueCount()];
         for (int i = 0; i < captures.length; i++) {
             captures[i] = value(i, start, end);
+            call.push(captures[i]); // so that its memory counts
+        }
+        for (int i = 0; i < captures.length; i++) {
+            call.pop();
         }
         return captures;
     }

@@ -82,7 +82,7 @@ public final class StringLibrary {
         if (call.function(1) instanceof HostFunction) {
             throw call.error("unable to dump given function");
         }
-        call.push(LuaString.of("\033Lua"));
+        call.push(call.run().string("\033Lua"));
     }
 
     private static void mapBytes(HostCall call, int from, int to, int shift) {

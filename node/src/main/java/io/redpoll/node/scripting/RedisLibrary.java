@@ -125,7 +125,7 @@ final class RedisLibrary {
 
     private static LuaTable error(LuaRun run, String message) {
         var table = new LuaTable(run, 0, 1);
-        table.put(run, ERR, LuaString.of("ERR " + message));
+        table.put(run, ERR, run.string("ERR " + message));
         return table;
     }
 
