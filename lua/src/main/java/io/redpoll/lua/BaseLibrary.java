@@ -52,7 +52,9 @@ public final class BaseLibrary {
 
     private static void assertTrue(HostCall call) {
         if (!LuaValues.isTrue(call.any(1))) {
-            throw call.error(DebugInfo.ofLatin(DebugInfo.latin(call.string(2, LuaString.of("assertion failed!")))));
+            var message = call.string(2, LuaString.of("assertion failed!"));
+            call.run().charge(3L * message.length()); // the copies made here
+            throw call.error(DebugInfo.ofLatin(DebugInfo.latin(message)));
         }
         call.resultsFrom(call.base());
     }
@@ -80,6 +82,7 @@ public final class BaseLibrary {
         if (text == null || level <= 0) {
             throw new LuaError(value);
         }
+        call.run().charge(text.length());
         throw new LuaError(LuaText.concat(LuaString.of(DebugInfo.where(call.coroutine(), level)), text));
     }
 

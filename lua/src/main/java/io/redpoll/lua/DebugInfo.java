@@ -55,14 +55,14 @@ final class DebugInfo {
     /// The name of a chunk in messages: the text after `@` or `=`, otherwise the first line of the source in brackets.
     static String shortSource(LuaString source, int charactersMax) {
         byte[] bytes = source.bytes();
-        String text = new String(bytes, java.nio.charset.StandardCharsets.ISO_8859_1);
+        String text = LuaNumbers.text(bytes, 0, Math.min(bytes.length, charactersMax));
         if (text.startsWith("=")) {
             return text.substring(1, Math.min(text.length(), charactersMax));
         }
         if (text.startsWith("@")) {
             int room = charactersMax - " '...' ".length() - 1;
             String name = text.substring(1);
-            return name.length() > room ? "..." + name.substring(name.length() - room) : name;
+            return name.length() > room ? "..." + LuaNumbers.text(bytes, bytes.length - room, bytes.length) : name;
         }
         int end = 0;
         while (end < text.length() && text.charAt(end) != '\n' && text.charAt(end) != '\r' && text.charAt(end) != 0) {

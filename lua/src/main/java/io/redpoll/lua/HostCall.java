@@ -179,6 +179,7 @@ public final class HostCall {
     }
 
     public LuaError error(LuaString message) {
+        run.charge(message.length());
         return new LuaError(LuaText.concat(LuaString.of(DebugInfo.where(coroutine, 1)), message));
     }
 

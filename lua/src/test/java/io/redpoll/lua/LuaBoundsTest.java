@@ -228,4 +228,10 @@ final class LuaBoundsTest {
     void valuesThatLibraryFunctionsCreateCountAsMemory(String source) {
         assertOutOfMemory(source);
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"assert(false, s)", "cjson.encode_keep_buffer(s)"})
+    void copiesForAnErrorCountAsMemory(String call) {
+        assertOutOfMemory("local s = ('x'):rep(4e5) " + call);
+    }
 }

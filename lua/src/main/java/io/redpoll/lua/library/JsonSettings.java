@@ -138,6 +138,7 @@ final class JsonSettings {
 
     private static int indexOf(HostCall call, int argument, String[] names) {
         byte[] given = call.string(argument).bytes();
+        call.run().charge(4L * given.length); // the copies for the error
         String text =
                 new String(given, 0, LuaPattern.lengthOfText(given), java.nio.charset.StandardCharsets.ISO_8859_1);
         for (int i = 0; i < names.length; i++) {

@@ -146,7 +146,7 @@ public final class ScriptCache {
         while (end < source.length() && source.byteAt(end) != '\n') {
             end++;
         }
-        if (end == source.length()) {
+        if (end == source.length() || end > Slice.TEXT_BYTES_MAX) {
             throw CommandException.error("Invalid script shebang");
         }
         return end;

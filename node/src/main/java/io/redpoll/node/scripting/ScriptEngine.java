@@ -7,6 +7,7 @@ import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.proto.process.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// ends leaves nothing behind, and no value that a library of functions can keep refers to an engine.
 final class ScriptEngine {
     /// The limit for an error or another line of a reply. Its copies do not count towards the script's memory.
-    static final int TEXT_BYTES_MAX = 1 << 20;
+    static final int TEXT_BYTES_MAX = (int) Math.min(1 << 20, HeapBudget.COMMANDS.bytesMax() / 128);
 
     private static final LuaString ERR = LuaString.of("err");
     private static final LuaString IGNORE = LuaString.of("ignore_error_stats_update");
