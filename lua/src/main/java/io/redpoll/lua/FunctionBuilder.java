@@ -203,6 +203,7 @@ final class FunctionBuilder {
             return known;
         }
         checkLimit(captures.size() + 1, UPVALUES_MAX, "upvalues");
+        lexer.countUpvalue();
         captures.add(capture);
         upvalueNames.add(name);
         return captures.size() - 1;

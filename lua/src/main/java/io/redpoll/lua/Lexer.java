@@ -9,6 +9,9 @@ final class Lexer {
     private static final int END = -1;
     private static final int NONE = 0;
 
+    /// How many more upvalues than bytes a text may have.
+    private static final int EXTRA_UPVALUES_MAX = 4000;
+
     private final byte[] source;
     private final String chunk;
     private int at;
@@ -27,6 +30,9 @@ final class Lexer {
 
     LuaString string = LuaString.EMPTY;
     double number;
+
+    /// The upvalues of all functions so far.
+    private int upvalueCount;
 
     private int aheadToken = NONE;
     private LuaString aheadString = LuaString.EMPTY;
@@ -61,6 +67,13 @@ final class Lexer {
         string = heldString;
         number = heldNumber;
         return aheadToken;
+    }
+
+    /// Keeps the code within [LuaCode#bytesToCompile]: a single name can add an upvalue to each enclosing function.
+    void countUpvalue() throws LuaSyntaxError {
+        if (++upvalueCount > EXTRA_UPVALUES_MAX + source.length) {
+            throw errorOfAll("chunk has too many upvalues");
+        }
     }
 
     /// An error at the current token.

@@ -234,4 +234,13 @@ final class LuaBoundsTest {
     void copiesForAnErrorCountAsMemory(String call) {
         assertOutOfMemory("local s = ('x'):rep(4e5) " + call);
     }
+
+    @Test
+    void nestedFunctionsCannotMultiplyTheSizeOfTheCode() {
+        assertEquals("nil text:1: chunk has too many upvalues", Scripts.eval("""
+                local names = 'a'
+                for i = 1, 59 do names = names .. ',a' .. i end
+                local nested = ('function a()'):rep(150) .. 'return ' .. names .. (' end '):rep(150)
+                return loadstring('local ' .. names .. ' ' .. nested:rep(10), '=text')"""));
+    }
 }
