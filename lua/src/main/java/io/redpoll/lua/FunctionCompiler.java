@@ -26,6 +26,9 @@ final class FunctionCompiler {
     /// A lower bound for the average size of a translated instruction, in bytes of Java bytecode.
     private static final int INSTRUCTION_BYTES_MIN = 8;
 
+    /// The JVM's metadata, profiles and machine code for each byte of a class file, approximately.
+    private static final long MEMORY_PER_CLASS_BYTE = 32;
+
     private FunctionCompiler() {}
 
     /// Compiles a whole function.
@@ -82,6 +85,7 @@ final class FunctionCompiler {
         }
         try {
             var lookup = MethodHandles.lookup().defineHiddenClass(bytes, true);
+            HotFunctions.charge(lookup.lookupClass(), MEMORY_PER_CLASS_BYTE * bytes.length);
             return (CompiledFunction)
                     lookup.lookupClass().getDeclaredConstructor().newInstance();
         } catch (ReflectiveOperationException impossible) {

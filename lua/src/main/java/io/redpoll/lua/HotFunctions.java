@@ -1,14 +1,24 @@
 package io.redpoll.lua;
 
+import java.lang.ref.Cleaner;
+import java.lang.ref.WeakReference;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Compiles frequently used functions on a separate thread, one after the other.
 final class HotFunctions {
     private static final int WAITING_MAX = 256;
     private static final long IDLE_SECONDS = 10;
+
+    /// The limit for the memory of all compiled classes. It is outside the heap, but the size of the heap follows
+    /// the memory of the process.
+    static final long CLASSES_BYTES_MAX = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+
+    private static final AtomicLong CLASSES_BYTES = new AtomicLong();
+    private static final Cleaner UNLOADED = Cleaner.create();
 
     private static final ThreadPoolExecutor COMPILER = new ThreadPoolExecutor(
             1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), HotFunctions::thread);
@@ -23,13 +33,34 @@ final class HotFunctions {
         return Thread.ofPlatform().daemon().name("lua-compiler").unstarted(work);
     }
 
-    /// Compiles a function, or the loop between two of its instructions, on another thread. If the queue is full, the
-    /// function's call counter is reset, so that compilation is requested again later.
+    /// Compiles a function, or the loop between two of its instructions, on another thread. If the queue is full or
+    /// there is no memory, the function's call counter is reset, so that compilation is requested again later.
     static void compile(Prototype prototype, int start, int end) {
+        if (!hasRoom()) {
+            prototype.cool();
+            return;
+        }
+        var queued = new WeakReference<>(prototype); // nobody is charged for a function that only the queue keeps
         try {
-            COMPILER.execute(() -> prototype.compile(start, end));
+            COMPILER.execute(() -> {
+                var wanted = queued.get();
+                if (wanted != null) {
+                    wanted.compile(start, end);
+                }
+            });
         } catch (RejectedExecutionException _) {
             prototype.cool();
         }
+    }
+
+    /// Whether another function may be compiled.
+    static boolean hasRoom() {
+        return CLASSES_BYTES.get() < CLASSES_BYTES_MAX;
+    }
+
+    /// Counts the memory of a class until the JVM unloads it, or until the result is cleaned.
+    static Cleaner.Cleanable charge(Class<?> compiled, long bytes) {
+        CLASSES_BYTES.addAndGet(bytes);
+        return UNLOADED.register(compiled, () -> CLASSES_BYTES.addAndGet(-bytes));
     }
 }

@@ -115,6 +115,10 @@ final class Prototype {
         if (code.length > COMPILED_LENGTH_MAX) {
             return;
         }
+        if (!HotFunctions.hasRoom()) {
+            cool();
+            return;
+        }
         if (!isTooLong) {
             compiled = FunctionCompiler.compile(this);
             isTooLong = compiled == null;

@@ -1,6 +1,7 @@
 package io.redpoll.lua;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -242,5 +243,18 @@ final class LuaBoundsTest {
                 for i = 1, 59 do names = names .. ',a' .. i end
                 local nested = ('function a()'):rep(150) .. 'return ' .. names .. (' end '):rep(150)
                 return loadstring('local ' .. names .. ' ' .. nested:rep(10), '=text')"""));
+    }
+
+    @Test
+    void functionIsInterpretedWhileClassesTakeTooMuchMemory() {
+        var function = Scripts.compile("return 1").main;
+        var charge = HotFunctions.charge(Object.class, HotFunctions.CLASSES_BYTES_MAX);
+        try {
+            function.compile(0, 0);
+        } finally {
+            charge.clean();
+        }
+
+        assertNull(function.compiled);
     }
 }
