@@ -19,6 +19,9 @@ public final class LuaRun {
     /// The most values that a host function may have on the stack.
     static final int HOST_STACK_MAX = 8000;
 
+    /// How much a run may allocate to handle "not enough memory", before it must ask its quota again.
+    private static final int AFTER_REFUSAL_BYTES = 16 << 10;
+
     private final LuaTable globals;
     private final long memoryMax;
     private final ArrayList<HostCall> calls = new ArrayList<>();
@@ -194,7 +197,7 @@ public final class LuaRun {
             throw LuaError.ofMemory();
         }
         long doubled = Math.min(memoryMax, 2 * memory);
-        if (quota != null && memory <= memoryMax && quota.isPlentiful(doubled) && quota.tryResize(doubled)) {
+        if (quota != null && memory <= memoryMax && quota.isPlentiful(doubled) && tryResizeQuota(doubled, wanted)) {
             memoryMark = doubled;
             return;
         }
@@ -205,12 +208,16 @@ public final class LuaRun {
         long nextMark = quota == null
                 ? Math.max(memoryMax, memory + memoryMax / 4)
                 : memory + Math.max(memory / 4, memoryMax / 32);
-        if (memory > memoryMax || (quota != null && !quota.tryResize(nextMark))) {
+        if (memory > memoryMax || !tryResizeQuota(nextMark, wanted)) {
             memory -= wanted;
-            memoryMark = Math.min(memoryMark, memoryMax);
+            memoryMark = Math.min(memoryMark, quota == null ? memoryMax : memory + AFTER_REFUSAL_BYTES);
             throw LuaError.ofMemory();
         }
         memoryMark = nextMark;
+    }
+
+    private boolean tryResizeQuota(long bytes, long wanted) {
+        return quota == null || quota.tryResize(bytes, bytes - memory + wanted);
     }
 
     /// Counts bytes that only Java variables refer to while a host function calls back into the script; negative when

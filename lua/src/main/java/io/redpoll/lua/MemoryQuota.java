@@ -4,8 +4,9 @@ package io.redpoll.lua;
 public interface MemoryQuota {
     /// Asks that the run may use this many bytes in all. The number may be lower than before.
     ///
+    /// @param newBytes the part of them that is not allocated yet
     /// @return false if they are not free; the quota stays as it was
-    boolean tryResize(long bytes);
+    boolean tryResize(long bytes, long newBytes);
 
     /// Whether so much is free that a run may have this many bytes without counting how many of them are garbage.
     boolean isPlentiful(long bytes);

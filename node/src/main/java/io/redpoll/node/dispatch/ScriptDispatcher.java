@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// waits for the extra lock with a timeout, because two such scripts could deadlock.
 final class ScriptDispatcher implements ScriptCalls {
     private static final long EXTRA_LOCK_NS_MAX = 100_000_000;
+    private static final Bounds NO_SCRIPT = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
 
     private final Dispatcher dispatcher;
     private final CommandTimer timer;
@@ -45,7 +46,7 @@ final class ScriptDispatcher implements ScriptCalls {
 
     private @Nullable Call call;
     private @Nullable Call outer;
-    private Bounds bounds = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
+    private Bounds bounds = NO_SCRIPT;
     private final BitSet declaredSlots = new BitSet();
     private int restrictions;
     private boolean hasRoom;
@@ -96,6 +97,7 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     void end() {
+        bounds = NO_SCRIPT; // they refer to the script or its library, which may be removed
         session.reply().clear();
     }
 

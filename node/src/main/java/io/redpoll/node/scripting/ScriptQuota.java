@@ -21,7 +21,8 @@ final class ScriptQuota implements MemoryQuota {
     /// @throws CommandException if the heap has no room for that
     static LuaCode compile(LuaString source, String name, boolean wasAccepted) throws LuaSyntaxError {
         var quota = new ScriptQuota();
-        if (!quota.tryResize(LuaCode.bytesToCompile(source)) && !wasAccepted) {
+        long bytes = LuaCode.bytesToCompile(source);
+        if (bytes > FREE_BYTES && !quota.tryResize(bytes, bytes) && !wasAccepted) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
         try {
@@ -43,8 +44,16 @@ final class ScriptQuota implements MemoryQuota {
     }
 
     @Override
-    public boolean tryResize(long bytes) {
-        return account.tryCharge(Math.max(0, bytes - FREE_BYTES) - account.usedBytes());
+    public boolean tryResize(long bytes, long newBytes) {
+        long growth = Math.max(0, bytes - FREE_BYTES) - account.usedBytes();
+        if (!account.tryCharge(growth)) {
+            return false;
+        }
+        boolean fits = MeasuredHeap.hasRoomForClient(newBytes);
+        if (!fits) {
+            account.release(growth);
+        }
+        return fits;
     }
 
     @Override

@@ -1,0 +1,60 @@
+package io.redpoll.node.scripting;
+
+import static io.redpoll.testing.Need.PROCESS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Scripts and libraries in a container of 256 MiB. The tests share one node.
+@Needs(PROCESS)
+class SmallHeapScriptsTest {
+    private static NodeProcess node;
+    private static RespClient client;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws IOException {
+        node = NodeProcess.limitedTo(256, directory);
+        client = new RespClient(node.port);
+    }
+
+    @AfterEach
+    void nodeStillRuns() throws IOException {
+        assertEquals("+OK", client.ask("FUNCTION FLUSH"));
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        node.close();
+        client.close();
+    }
+
+    private static String eval(String script) throws IOException {
+        return client.ask("EVAL \"" + script.replace('\n', ' ') + "\" 0");
+    }
+
+    @Test
+    void valuesThatOnlyJavaVariablesKeepCannotFillTheHeap() throws IOException {
+        assertEquals(":1", eval("""
+                local nested = setmetatable({}, {})
+                local key
+                getmetatable(nested).__index = function(_, outer)
+                    outer = nil
+                    key()
+                    local own = ('x'):rep(1000):rep(2000)
+                    key = function() own = nil end
+                    return nested[own]
+                end
+                key = function() end
+                pcall(function() return nested.x end)
+                return 1"""));
+    }
+}
