@@ -207,7 +207,7 @@ public final class LuaRun {
         memory = live;
         long nextMark = quota == null
                 ? Math.max(memoryMax, memory + memoryMax / 4)
-                : memory + Math.max(memory / 4, memoryMax / 32);
+                : memory + Math.max(memory / 4, Math.min(memoryMax, MEMORY_MAX) / 32);
         if (memory > memoryMax || !tryResizeQuota(nextMark, wanted)) {
             memory -= wanted;
             memoryMark = Math.min(memoryMark, quota == null ? memoryMax : memory + AFTER_REFUSAL_BYTES);

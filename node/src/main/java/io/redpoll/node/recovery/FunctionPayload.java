@@ -16,9 +16,6 @@ public final class FunctionPayload {
     private static final int VERSION_BYTES = 2;
     private static final int CHECKSUM_BYTES = 8;
 
-    /// No library is longer, so a longer text is refused before it is decompressed.
-    private static final int TEXT_BYTES_MAX = 1 << 20;
-
     private FunctionPayload() {}
 
     /// Converts libraries to this format.
@@ -39,15 +36,16 @@ public final class FunctionPayload {
     /// Passes the source text of each library to the visitor. A text is valid only until the next one is read, and may
     /// be much longer than its compressed bytes.
     ///
+    /// @param textBytesMax a longer text is refused before it is decompressed
     /// @throws CommandException if the bytes are damaged, or of a newer format
-    public static void read(Slice payload, Consumer<Slice> visitor) {
+    public static void read(Slice payload, int textBytesMax, Consumer<Slice> visitor) {
         try (var reader = new RdbReader(payload.address(), DumpCommands.verified(payload));
                 var text = new RdbString()) {
             while (!reader.isAtEnd()) {
                 if (reader.oneByte() != RdbOpcode.FUNCTION) {
                     throw CommandException.error("given type is not a function");
                 }
-                if (reader.expandedStringBytes() > TEXT_BYTES_MAX) {
+                if (reader.expandedStringBytes() > textBytesMax) {
                     throw CommandException.TEXT_TOO_LONG;
                 }
                 visitor.accept(reader.string(text));

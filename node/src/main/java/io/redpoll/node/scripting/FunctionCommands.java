@@ -30,7 +30,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -38,23 +37,33 @@ import org.jspecify.annotations.Nullable;
 
 /// FCALL, FUNCTION.
 public final class FunctionCommands implements Family {
+    /// The longest library from a master or a file, which Redis may have written. Compiling copies it several times.
+    private static final int ACCEPTED_TEXT_BYTES_MAX =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 12, ScriptCache.TEXT_BYTES_MAX, 32 << 20);
+
+    /// Reads the payload of FUNCTION DUMP.
+    public interface PayloadParser {
+        /// Passes each source text to the visitor.
+        ///
+        /// @throws CommandException if the payload is damaged, or a text is too long
+        void read(Slice payload, int textBytesMax, Consumer<Slice> visitor);
+    }
+
     private final Scripts scripts;
     private final Functions functions;
     private final Function<List<byte[]>, byte[]> serializer;
-    private final BiConsumer<Slice, Consumer<Slice>> parser;
+    private final PayloadParser parser;
     private final LongSupplier memoryMax;
     private final ScheduledExecutorService timer;
 
     /// @param serializer converts the source texts of libraries to the payload of FUNCTION DUMP
-    /// @param parser passes each source text in such a payload to a consumer; throws [CommandException] if the
-    ///     payload is damaged
     /// @param memoryMax how many bytes a function may use
     /// @param timer stops libraries that take too long to load
     public FunctionCommands(
             Scripts scripts,
             Functions functions,
             Function<List<byte[]>, byte[]> serializer,
-            BiConsumer<Slice, Consumer<Slice>> parser,
+            PayloadParser parser,
             LongSupplier memoryMax,
             ScheduledExecutorService timer) {
         this.scripts = scripts;
@@ -196,9 +205,16 @@ public final class FunctionCommands implements Family {
             mayReplace = true;
         }
         call.expect(Long.MAX_VALUE); // a library's text is a program, and may take long
-        var library = load(call.at(call.count() - 1).toBytes(ScriptCache.TEXT_BYTES_MAX), call.isFromServer());
+        var library = load(call.at(call.count() - 1).toBytes(textBytesMax(call)), call.isFromServer());
+        if (!call.isFromServer()) {
+            Functions.requireRoom(Functions.heapBytes(library)); // it is not charged while the command waits for locks
+        }
         boolean replaces = mayReplace;
         return running -> add(running, library, replaces);
+    }
+
+    private static int textBytesMax(Call call) {
+        return call.isFromServer() ? ACCEPTED_TEXT_BYTES_MAX : ScriptCache.TEXT_BYTES_MAX;
     }
 
     private void add(Call call, FunctionLibrary library, boolean mayReplace) {
@@ -304,8 +320,8 @@ public final class FunctionCommands implements Family {
         call.expect(Long.MAX_VALUE);
         var libraries = new ArrayList<FunctionLibrary>();
         long[] heapBytes = {0};
-        parser.accept(call.at(2), text -> {
-            var library = load(text.toBytes(ScriptCache.TEXT_BYTES_MAX), call.isFromServer());
+        parser.read(call.at(2), textBytesMax(call), text -> {
+            var library = load(text.toBytes(textBytesMax(call)), call.isFromServer());
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
             if (!call.isFromServer()) {

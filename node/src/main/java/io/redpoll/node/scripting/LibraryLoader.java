@@ -13,6 +13,7 @@ import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.ScriptFlags;
+import io.redpoll.proto.bytes.Slice;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -29,6 +30,9 @@ final class LibraryLoader {
     /// The time limit for loading a library, as in Redis (functions.c).
     private static final long LOAD_MS_MAX = 500;
 
+    /// More than the heap, because a table may take only a fifth of what a run counts for it.
+    private static final long ACCEPTED_BYTES_MAX = 5 * Runtime.getRuntime().maxMemory();
+
     /// The approximate heap memory of a function's entry, without its texts and its code.
     private static final int ENTRY_HEAP_BYTES = 400;
 
@@ -38,13 +42,18 @@ final class LibraryLoader {
     private static final String REGISTER = "redis.register_function";
 
     private final Map<String, FunctionLibrary.Function> functions = new LinkedHashMap<>();
+    private final long entryBytesMax;
     private boolean isOpen = true;
 
     /// The heap memory of the registered functions' entries, with their names and descriptions.
     private long entryBytes;
 
+    private LibraryLoader(long entryBytesMax) {
+        this.entryBytesMax = entryBytesMax;
+    }
+
     /// @param timer stops the library's code if loading takes too long; null for a library that a master has
-    ///     accepted, which must load however busy the node is
+    ///     accepted, which must load however busy the node is, if the heap can hold it at all
     /// @throws CommandException if the text is not a library
     static FunctionLibrary load(
             LuaString text, ScriptEngine engine, long memoryMax, @Nullable ScheduledExecutorService timer) {
@@ -52,8 +61,13 @@ final class LibraryLoader {
         while (end < text.length() && text.byteAt(end) != '\n') {
             end++;
         }
+        if (end > Slice.TEXT_BYTES_MAX && timer != null) {
+            throw CommandException.error("Invalid library metadata");
+        }
         var name = nameIn(text, end);
-        return new LibraryLoader().load(name, text, text.substring(end, text.length()), engine, memoryMax, timer);
+        var loader = new LibraryLoader(timer == null ? Long.MAX_VALUE : Functions.HEAP_BYTES_MAX);
+        long runBytesMax = timer == null ? ACCEPTED_BYTES_MAX : memoryMax;
+        return loader.load(name, text, text.substring(end, text.length()), engine, runBytesMax, timer);
     }
 
     private static String nameIn(LuaString text, int end) {
@@ -107,7 +121,10 @@ final class LibraryLoader {
             throw CommandException.error("Error compiling function: " + error.text());
         }
         var run = engine.loadingRun(memoryMax, new HostFunction(this::register));
-        if (timer != null) {
+        var accepted = new AcceptedLibraryQuota();
+        if (timer == null) {
+            run.limitBy(accepted, 0);
+        } else {
             engine.quota.begin(run);
         }
         var end = timer == null ? null : timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
@@ -122,6 +139,7 @@ final class LibraryLoader {
                 end.cancel(false);
             }
             engine.quota.end();
+            accepted.end();
             isOpen = false;
         }
         if (functions.isEmpty()) {
@@ -207,9 +225,11 @@ final class LibraryLoader {
             HostCall call, LuaString name, LuaFunction body, ScriptFlags flags, @Nullable LuaString description) {
         // A name is also kept in lower case, and a description may need two bytes for each character.
         long bytes = ENTRY_HEAP_BYTES + 2L * name.length() + (description == null ? 0 : 2L * description.length());
-        if (entryBytes + bytes > Functions.HEAP_BYTES_MAX) {
+        if (entryBytes + bytes > entryBytesMax) {
             throw raise(call, "the functions' names and descriptions take too much memory");
         }
+        call.run().charge(bytes);
+        call.run().hold(bytes);
         entryBytes += bytes;
         call.run().keep(body);
         return new FunctionLibrary.Function(

@@ -111,7 +111,7 @@ class AdmissionTest {
                         scripts,
                         new Functions(),
                         texts -> new byte[0],
-                        (bytes, visitor) -> {},
+                        (bytes, max, visitor) -> {},
                         () -> 64L << 20,
                         timer)));
         open.add(dispatch);

@@ -7,6 +7,7 @@ import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -56,5 +57,26 @@ class SmallHeapScriptsTest {
                 key = function() end
                 pcall(function() return nested.x end)
                 return 1"""));
+    }
+
+    /// A library with a function of the same name.
+    private static String library(String name, String variables, String body) {
+        return "#!lua name=%s\n%s redis.register_function('%s', function() %s end)"
+                .formatted(name, variables, name, body);
+    }
+
+    @Test
+    void libraryFromAFileIsNotBoundByTheLimitsForClients(@TempDir Path directory) throws IOException {
+        var variables = "--" + "x".repeat(1 << 20) + "\nlocal s = 'x' for i = 1, 21 do s = s .. s end"
+                + " redis.register_function{function_name = 'f', callback = function() end, description = s}";
+        var text = library("large", variables, "return #s");
+        Files.writeString(
+                directory.resolve("appendonly.aof"),
+                "*3\r\n$8\r\nFUNCTION\r\n$4\r\nLOAD\r\n$" + text.length() + "\r\n" + text + "\r\n");
+
+        try (var other = NodeProcess.limitedTo(256, directory, "--appendonly", "yes", "--script-memory-limit", "1mb");
+                var own = new RespClient(other.port)) {
+            assertEquals(":2097152", own.ask("FCALL large 0"));
+        }
     }
 }

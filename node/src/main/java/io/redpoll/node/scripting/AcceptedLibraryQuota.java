@@ -1,0 +1,45 @@
+package io.redpoll.node.scripting;
+
+import io.redpoll.lua.MemoryQuota;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// The heap for loading a library that a master or an earlier run has accepted: as much as is really free, whatever
+/// the limits for clients are. Used by one thread.
+final class AcceptedLibraryQuota implements MemoryQuota {
+    /// The wait for other commands is limited, because they may need the locks that this thread holds.
+    private static final int RETRIES = 20;
+
+    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final HeapAccount account = HeapBudget.COMMANDS.open();
+
+    @Override
+    public boolean tryResize(long bytes, long newBytes) {
+        long growth = bytes - account.usedBytes();
+        account.charge(growth); // first, so that the commands of clients leave room
+        for (int retries = 0; retries < RETRIES; retries++) {
+            boolean isAlone = HeapBudget.COMMANDS.usedBytes() <= bytes;
+            if (MeasuredHeap.hasRoom(newBytes)) {
+                return true;
+            }
+            if (isAlone) {
+                break;
+            }
+            LockSupport.parkNanos(RETRY_NS);
+        }
+        account.release(growth);
+        return false;
+    }
+
+    @Override
+    public boolean isPlentiful(long bytes) {
+        return false;
+    }
+
+    void end() {
+        account.release(account.usedBytes());
+    }
+}
