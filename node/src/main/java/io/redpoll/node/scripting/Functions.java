@@ -4,6 +4,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -20,6 +21,9 @@ public final class Functions {
     /// The heap memory that all libraries together may use. The rest of their share is for what they add until they
     /// are [measured again][#uncountedBytesMax()].
     static final long HEAP_BYTES_MAX = Math.min(32L << 20, HeapBudget.FUNCTIONS.bytesMax() / 5 * 4);
+
+    /// How much calls may add to all libraries together, even if those from a master or a file exceed the limit.
+    private static final long GROWTH_BYTES_MIN = HEAP_BYTES_MAX / 8;
 
     private static final int LIBRARY_HEAP_BYTES = 2048;
     private static final int UNCOUNTED_BYTES_MAX = 1 << 20;
@@ -55,20 +59,22 @@ public final class Functions {
         return Math.min(UNCOUNTED_BYTES_MAX, HEAP_BYTES_MAX / 4 / Math.max(1, libraryCount()));
     }
 
-    /// Called when the memory of a library was measured again. If the libraries use too much together, those with more
-    /// than an equal share are unloaded, the largest first.
+    /// Called when the memory of a library was measured again. If the libraries use too much together, those that
+    /// have grown most are unloaded.
     synchronized void enforceLimit() {
         updateAccount();
-        while (heapBytes(libraries()) > HEAP_BYTES_MAX) {
-            var largest = libraries().stream()
-                    .filter(library -> !library.memory().isEmpty())
-                    .max(Comparator.comparingLong(Functions::heapBytes))
-                    .filter(library -> library.memory().bytes() > HEAP_BYTES_MAX / libraryCount());
-            if (largest.isEmpty()) {
-                return;
-            }
-            change(List.of(largest.get().unloaded()), List.of(), true);
+        while (heapBytes(libraries()) > HEAP_BYTES_MAX && grownBytesOfAll() > GROWTH_BYTES_MIN) {
+            var largest = Collections.max(libraries(), Comparator.comparingLong(Functions::grownBytes));
+            change(List.of(largest.unloaded()), List.of(), true);
         }
+    }
+
+    private long grownBytesOfAll() {
+        return libraries().stream().mapToLong(Functions::grownBytes).sum();
+    }
+
+    private static long grownBytes(FunctionLibrary library) {
+        return library.memory().grownBytes();
     }
 
     private void updateAccount() {
@@ -152,10 +158,11 @@ public final class Functions {
                 .sum();
     }
 
-    /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them.
+    /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them. They must
+    /// not be changed.
     public List<byte[]> texts() {
         return loaded.libraries.values().stream()
-                .map(library -> library.code().toByteArray())
+                .map(library -> library.code().bytes())
                 .toList();
     }
 }

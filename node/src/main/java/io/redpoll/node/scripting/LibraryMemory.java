@@ -8,6 +8,7 @@ import java.util.List;
 /// Changed by the thread that holds the library's lock; any thread may read it.
 final class LibraryMemory {
     private final long entryBytes;
+    private final long loadedBytes;
     private final List<LuaFunction> functions;
     private long uncounted;
     private volatile long bytes;
@@ -16,7 +17,15 @@ final class LibraryMemory {
     LibraryMemory(List<LuaFunction> functions, long entryBytes) {
         this.functions = functions;
         this.entryBytes = entryBytes;
-        this.bytes = entryBytes + LuaRun.memoryOf(functions);
+        this.loadedBytes = entryBytes + LuaRun.memoryOf(functions);
+        this.bytes = loadedBytes;
+    }
+
+    private LibraryMemory(long entryBytes, long loadedBytes) {
+        this.functions = List.of();
+        this.entryBytes = entryBytes;
+        this.loadedBytes = loadedBytes;
+        this.bytes = loadedBytes;
     }
 
     /// Whether the library was [unloaded][FunctionLibrary#unloaded()].
@@ -24,14 +33,19 @@ final class LibraryMemory {
         return functions.isEmpty();
     }
 
-    /// The memory that remains if the library is unloaded.
+    /// The memory that still counts if the library is unloaded.
     LibraryMemory withoutFunctions() {
-        return new LibraryMemory(List.of(), entryBytes);
+        return new LibraryMemory(entryBytes, loadedBytes);
     }
 
-    /// The result of the last measurement.
+    /// The result of the last measurement, but at least the size after loading: a replica or a restart needs that much.
     long bytes() {
         return bytes;
+    }
+
+    /// The part of [#bytes()] that calls have added.
+    long grownBytes() {
+        return bytes - loadedBytes;
     }
 
     /// Called after a function has run.
@@ -45,7 +59,7 @@ final class LibraryMemory {
             return false;
         }
         uncounted = 0;
-        bytes = entryBytes + LuaRun.memoryOf(functions);
+        bytes = Math.max(loadedBytes, entryBytes + LuaRun.memoryOf(functions));
         return true;
     }
 }

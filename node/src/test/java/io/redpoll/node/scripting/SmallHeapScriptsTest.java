@@ -2,6 +2,7 @@ package io.redpoll.node.scripting;
 
 import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Needs;
@@ -76,7 +77,35 @@ class SmallHeapScriptsTest {
 
         try (var other = NodeProcess.limitedTo(256, directory, "--appendonly", "yes", "--script-memory-limit", "1mb");
                 var own = new RespClient(other.port)) {
-            assertEquals(":2097152", own.ask("FCALL large 0"));
+            assertEquals(":2097152", own.ask("FCALL large 0 " + "x".repeat(600_000)));
+            assertEquals(":2097152", own.ask("FCALL large 0"), "after its memory was measured again");
         }
+    }
+
+    private static String load(String name, String variables, String body) throws IOException {
+        return client.ask("FUNCTION LOAD \"" + library(name, variables, body).replace("\n", "\\n") + "\"");
+    }
+
+    @Test
+    void libraryWithALongTextDoesNotKeepOthersFromBeingUnloaded() throws IOException {
+        assertEquals("$long", load("long", "--" + "x".repeat(400_000) + "\n", ""));
+        for (int i = 0; i < 20; i++) {
+            assertEquals("$f" + i, load("f" + i, "local s", "s = ('x'):rep(390000)"));
+        }
+
+        for (int i = 0; i < 20; i++) {
+            client.ask("FCALL f" + i + " 0");
+        }
+
+        assertTrue(client.info("mem_heap_functions") < 3 << 20);
+    }
+
+    @Test
+    void libraryThatHasShrunkCountsWithTheSizeThatARestartNeeds() throws IOException {
+        var variables = "local s = 'x' for i = 1, 20 do s = s .. s end";
+        assertEquals("$first", load("first", variables, "s = #s:upper()"));
+        client.ask("FCALL first 0");
+
+        assertTrue(load("second", variables, "return s").contains("too much memory"));
     }
 }
