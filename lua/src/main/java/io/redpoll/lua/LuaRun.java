@@ -29,6 +29,9 @@ public final class LuaRun {
     int hostCalls;
     /// Number of nested compiled functions on Java's stack.
     int compiledDepth;
+    /// See [#makeRepeatable()].
+    boolean isRepeatable;
+
     Coroutine current;
     private @Nullable LuaTable stringMetatable;
     private @Nullable Object attachment;
@@ -77,6 +80,12 @@ public final class LuaRun {
     public void limitBy(MemoryQuota shared, long grantedBytes) {
         quota = shared;
         memoryMark = Math.min(memoryMark, grantedBytes);
+    }
+
+    /// Makes tables grow at the same moments in every process, which a script can observe with `#`. A new key then
+    /// never reuses the node of a removed one, because that depends on the random hashes of tables and functions.
+    public void makeRepeatable() {
+        isRepeatable = true;
     }
 
     public LuaTable globals() {

@@ -250,7 +250,7 @@ public final class LuaTable {
 
     private int enter(LuaRun run, Object key) {
         int node = mainPosition(key);
-        if (nodes == NO_NODE || nodes[2 * node + 1] != null) {
+        if (nodes == NO_NODE || nodes[2 * node + 1] != null || (nodes[2 * node] != null && run.isRepeatable)) {
             int free = freeNode();
             if (free < 0) {
                 rehash(run, key);

@@ -67,6 +67,7 @@ final class ScriptGlobals {
     LuaRun loadingRun(long memoryMax, HostFunction register) {
         var own = new LuaTable();
         var run = new LuaRun(own, memoryMax);
+        run.makeRepeatable(); // replicas and later starts run the text again, and must get the same library
         var loading = RedisLibrary.loadingTable(run, redis, register);
         loading.setMetatable(globals.metatable());
         loading.setReadonly(true);

@@ -178,4 +178,20 @@ class LibraryStateTest {
             assertEquals(":" + ++calls, client.ask("FCALL f 1 list " + slowly));
         }
     }
+
+    @Test
+    void loadingDoesNotDependOnTheHashesOfTables() throws IOException {
+        var variables = """
+                local lengths = {}
+                for i = 1, 200 do
+                    local key = {}
+                    local t = {nil, nil, nil, 1, [key] = 1, [{}] = 1, [{}] = 1, [{}] = 1}
+                    t[key] = nil
+                    t[{}] = 1
+                    lengths[#t] = true
+                end""";
+        load(variables.replace('\n', ' '), "local n = 0 for _ in pairs(lengths) do n = n + 1 end return n");
+
+        assertEquals(":1", client.ask("FCALL f 0"));
+    }
 }
