@@ -152,9 +152,8 @@ public final class FunctionCommands implements Family {
             }
 
             @Override
-            @SuppressWarnings("LockNotBeforeTry") // end() unlocks
             public @Nullable Object[] run(LuaRun run) {
-                library.turn().lock();
+                library.awaitTurn(run);
                 var keyTable = LuaTable.of(run, ScriptArguments.strings(call, 3, 3 + keys));
                 var arguments = LuaTable.of(run, ScriptArguments.strings(call, 3 + keys, call.count()));
                 return run.call(function.body(), keyTable, arguments);
@@ -163,6 +162,9 @@ public final class FunctionCommands implements Family {
             /// The lock is held until now, because the result may be a table that the library keeps.
             @Override
             public void end(LuaRun run) {
+                if (!library.turn().isHeldByCurrentThread()) {
+                    return;
+                }
                 boolean isCounted;
                 try {
                     long allocatedBytes = run.allocatedBytes() + ScriptArguments.bytes(call);
@@ -177,7 +179,8 @@ public final class FunctionCommands implements Family {
 
             @Override
             public boolean areUnchanged() {
-                return library.variables().areUnchanged();
+                boolean hasBegun = library.turn().isHeldByCurrentThread();
+                return !hasBegun || library.variables().areUnchanged();
             }
         });
     }

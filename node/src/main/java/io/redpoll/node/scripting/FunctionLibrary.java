@@ -3,11 +3,13 @@ package io.redpoll.node.scripting;
 import io.redpoll.lua.CapturedVariables;
 import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaFunction;
+import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.node.command.ScriptFlags;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,20 @@ record FunctionLibrary(
         ReentrantLock turn,
         LibraryMemory memory,
         CapturedVariables variables) {
+    /// Takes the lock. The run can be killed or moved to a worker thread meanwhile, because the function that holds
+    /// the lock may never end.
+    void awaitTurn(LuaRun run) {
+        try {
+            while (!turn.tryLock(1, TimeUnit.MILLISECONDS)) {
+                run.checkpoint();
+            }
+        } catch (InterruptedException shuttingDown) {
+            Thread.currentThread().interrupt();
+            run.stop();
+            run.checkpoint();
+        }
+    }
+
     /// A copy without code and variables, which can be listed and saved, but not called.
     FunctionLibrary unloaded() {
         var entries = new LinkedHashMap<>(functions);
