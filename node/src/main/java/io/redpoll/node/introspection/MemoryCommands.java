@@ -94,16 +94,12 @@ public final class MemoryCommands implements Family {
         before.put("lua.caches", 0L);
         before.put("functions.caches", 0L);
         var after = totals(now);
-        int databases = 0;
-        for (int db = 0; db < keyspace.databases(); db++) {
-            databases += keyspace.size(db) > 0 ? 1 : 0;
-        }
-        call.reply().map(before.size() + databases + after.size());
+        int mark = call.reply().size();
         write(before, call);
-        for (int db = 0; databases > 0 && db < keyspace.databases(); db++) {
-            long keys = keyspace.size(db);
-            if (keys > 0) {
-                databases--;
+        int databases = 0; // counted as they are written, because other threads may empty them
+        for (int db = 0; db < keyspace.databases(); db++) {
+            if (keyspace.size(db) > 0) {
+                databases++;
                 call.reply().bulk("db." + db);
                 call.reply().map(3);
                 write(Map.of("overhead.hashtable.main", keyspace.tableBytes(db)), call);
@@ -112,6 +108,7 @@ public final class MemoryCommands implements Family {
             }
         }
         write(after, call);
+        call.reply().mapFrom(mark, before.size() + databases + after.size());
     }
 
     private static Map<String, Number> totals(MemoryFacts.Now now) {

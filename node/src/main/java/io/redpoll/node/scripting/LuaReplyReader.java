@@ -19,7 +19,7 @@ import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
 /// Converts a command's reply to a Lua value, by Redis's rules (Lua API reference, "Data type conversion"). The bytes
-/// were written by this node, so they are not checked. Used by one thread.
+/// were written by this node, so only the number of values is checked. Used by one thread.
 final class LuaReplyReader {
     private static final LuaString STATUS_OK = LuaString.of("OK");
     private static final LuaString IGNORE = LuaString.of("ignore_error_stats_update");
@@ -32,6 +32,7 @@ final class LuaReplyReader {
     private static final int TABLE_BYTES = 120;
 
     private long at;
+    private long end;
 
     /// The size of the values so far. The script cannot reach them yet, so the run would not find them.
     private long heldBytes;
@@ -39,6 +40,7 @@ final class LuaReplyReader {
     @Nullable
     Object read(LuaRun run, RespWriter reply) {
         at = reply.address();
+        end = at + reply.size();
         try {
             return value(run);
         } finally {
@@ -52,6 +54,9 @@ final class LuaReplyReader {
     }
 
     private @Nullable Object value(LuaRun run) {
+        if (at >= end) {
+            throw new IllegalStateException("a reply has fewer values than it announces");
+        }
         byte kind = Memory.getByte(at++);
         hold(run, VALUE_BYTES + (kind == '$' || kind == ':' ? 0 : TABLE_BYTES));
         return switch (kind) {
