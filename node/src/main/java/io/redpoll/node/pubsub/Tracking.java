@@ -5,6 +5,7 @@ import io.redpoll.node.command.KeyTracking;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,6 +24,9 @@ public final class Tracking {
 
     /// The table counts towards `maxmemory`, and may take an eighth of it.
     private static final int MAXMEMORY_DIVISOR = 8;
+
+    /// So much of the table stays even near the memory ceiling.
+    private static final int HARMLESS_BYTES_MAX = 1 << 20;
 
     /// The limit for all clients together, because each changed key is compared with all prefixes.
     static final int PREFIXES_MAX = 2048;
@@ -134,14 +138,28 @@ public final class Tracking {
     }
 
     void clear() {
-        Thread.startVirtualThread(table.clear());
+        boolean isSmall = table.keys() <= SHRUNK_AT_ONCE;
+        var freeing = table.clear();
+        if (isSmall) {
+            freeing.run(); // clients could start threads faster than these end
+        } else {
+            Thread.startVirtualThread(freeing);
+        }
     }
 
     /// Whether the table has too many keys, or takes too much memory.
     boolean isOverfull() {
         long max = keysMax.getAsLong();
         long bytesMax = maxmemory.getAsLong() / MAXMEMORY_DIVISOR;
-        return (max > 0 && table.keys() > max) || (bytesMax > 0 && table.bytes() > bytesMax);
+        return (max > 0 && table.keys() > max) || (bytesMax > 0 && table.bytes() > bytesMax) || endangersProcess();
+    }
+
+    /// Reads fill the table, and they are not refused at the memory ceiling.
+    private boolean endangersProcess() {
+        var ceiling = MemoryCeiling.PROCESS;
+        return ceiling.bytes() > 0
+                && table.bytes() > HARMLESS_BYTES_MAX
+                && (table.bytes() > ceiling.bytes() / MAXMEMORY_DIVISOR || ceiling.isNear());
     }
 
     /// Called when all data was replaced.

@@ -108,4 +108,16 @@ class SmallHeapScriptsTest {
 
         assertTrue(load("second", variables, "return s").contains("too much memory"));
     }
+
+    @Test
+    void trackedKeysAreLimitedWithoutMaxmemory() throws IOException {
+        client.ask("CONFIG SET maxmemory 0");
+        client.ask("CLIENT TRACKING ON");
+
+        eval("local s = ('x'):rep(500) for i = 1, 70000 do redis.call('get', s .. i) end");
+
+        long keys = client.info("tracking_total_keys");
+        client.ask("CLIENT TRACKING OFF");
+        assertTrue(keys < 60_000, keys + " keys");
+    }
 }
