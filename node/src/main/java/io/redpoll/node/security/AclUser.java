@@ -12,9 +12,11 @@ import org.jspecify.annotations.Nullable;
 /// A user that ACL rules describe. The object stays the same as long as the user exists; sessions refer to it.
 public final class AclUser implements User {
     private static final int OBJECT_BYTES = 192;
+    private static final int REMOVED_NAME_LENGTH_MAX = 256;
+    private static final int REMOVED_BYTES_MAX = 1024;
 
-    private final String name;
     private final AclLog log;
+    private volatile String name;
     private volatile Account account;
 
     /// Derived from the account, because the event loop reads it for each command.
@@ -50,6 +52,16 @@ public final class AclUser implements User {
         account = next;
         isUnrestricted = next.permissions().allowEverything();
         bytes = ownBytes(name) + next.bytes();
+    }
+
+    /// Drops long rules and most of a long name. The user is not charged any more, but a connection that closes slowly
+    /// still refers to it.
+    void shrinkAfterRemoval() {
+        var fullName = name;
+        name = fullName.substring(0, Math.min(fullName.length(), REMOVED_NAME_LENGTH_MAX));
+        if (bytes > REMOVED_BYTES_MAX) {
+            account(Account.NEW);
+        }
     }
 
     /// The heap that a user takes without its rules. The configuration has a second copy of its text.

@@ -283,6 +283,9 @@ public final class Users {
             throw CommandException.error("The 'default' user cannot be removed");
         }
         var removed = users.remove(name);
+        if (removed != null) {
+            removed.shrinkAfterRemoval();
+        }
         updateCharge();
         onChange.run();
         return removed;
@@ -301,6 +304,9 @@ public final class Users {
             var next = accounts.get(user.name());
             if (next == null || !next.toString().equals(user.account().toString())) {
                 changed.add(user);
+            }
+            if (next == null) {
+                user.shrinkAfterRemoval();
             }
         }
         users.keySet().retainAll(accounts.keySet());

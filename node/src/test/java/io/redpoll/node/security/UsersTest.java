@@ -175,4 +175,16 @@ class UsersTest {
         users.set("user", List.of(">new", "<old", "off"), TABLE);
         users.replaceAll(List.of(), TABLE);
     }
+
+    @Test
+    void removedUserKeepsLittleMemory() {
+        var name = "n".repeat(60_000);
+        var deleted = users.set(name, List.of("~" + name), TABLE);
+        var unlisted = users.set("other", List.of("~" + name), TABLE);
+
+        users.remove(name);
+        users.replaceAll(List.of(), TABLE);
+
+        assertTrue(deleted.line().length() + unlisted.line().length() < 1000);
+    }
 }
