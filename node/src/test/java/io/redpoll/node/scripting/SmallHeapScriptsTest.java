@@ -120,4 +120,23 @@ class SmallHeapScriptsTest {
         client.ask("CLIENT TRACKING OFF");
         assertTrue(keys < 60_000, keys + " keys");
     }
+
+    @Test
+    void deepestScriptFitsIntoTheStackOfItsThread() throws IOException {
+        assertEquals(":190", eval("""
+                local wide = loadstring([[local f f = function(n, g)
+                    if n == 0 then g() else f(n - 1, g) end
+                    if n < 0 then g(]] .. ('n,'):rep(240) .. [[n) end
+                end return f]])()
+                for i = 1, 2000 do wide(0, os.clock) end
+                local untilCompiled = os.clock() + 1
+                while os.clock() < untilCompiled do end
+                local depth = 0
+                local function nest()
+                    depth = depth + 1
+                    if depth < 190 then string.gsub('x', 'x', nest) end
+                end
+                wide(149, nest)
+                return depth"""));
+    }
 }
