@@ -172,7 +172,8 @@ public final class InfoMetrics implements MultiCollector {
     public MetricSnapshots collect() {
         var fields = new HashMap<String, String>();
         info.get().lines().filter(line -> line.indexOf(':') > 0).forEach(line -> {
-            int colon = line.indexOf(':');
+            // A script can put a colon into the code of an error.
+            int colon = line.startsWith(ERROR) ? line.lastIndexOf(':') : line.indexOf(':');
             fields.put(line.substring(0, colon), line.substring(colon + 1));
         });
         var scrape = new Scrape();

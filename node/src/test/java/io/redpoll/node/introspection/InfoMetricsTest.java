@@ -1,0 +1,12 @@
+package io.redpoll.node.introspection;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import org.junit.jupiter.api.Test;
+
+class InfoMetricsTest {
+    @Test
+    void errorCodeOfAScriptCannotBreakTheMetrics() {
+        assertDoesNotThrow(() -> new InfoMetrics(() -> "errorstat_a:count=x,:count=1").collect());
+    }
+}
