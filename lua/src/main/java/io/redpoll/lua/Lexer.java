@@ -8,13 +8,16 @@ import java.util.HashMap;
 final class Lexer {
     private static final int END = -1;
     private static final int NONE = 0;
+    private static final int BYTES_BETWEEN_CHECKS = 64 << 10;
 
     /// How many more upvalues than bytes a text may have.
     private static final int EXTRA_UPVALUES_MAX = 4000;
 
     private final byte[] source;
     private final String chunk;
+    private final Runnable check;
     private int at;
+    private int nextCheckAt;
     /// The next character; END after the last one.
     private int current;
 
@@ -38,7 +41,9 @@ final class Lexer {
     private LuaString aheadString = LuaString.EMPTY;
     private double aheadNumber;
 
-    Lexer(LuaString source, LuaString name) {
+    /// @param check see [LuaCode#compile(LuaString, String, Runnable)]
+    Lexer(LuaString source, LuaString name, Runnable check) {
+        this.check = check;
         this.source = source.bytes();
         this.chunk = DebugInfo.shortSource(name, DebugInfo.LONG_SOURCE_CHARACTERS_MAX);
         advance();
@@ -46,6 +51,10 @@ final class Lexer {
 
     /// Takes the next token as the current one.
     void next() throws LuaSyntaxError {
+        if (at >= nextCheckAt) {
+            nextCheckAt = at + BYTES_BETWEEN_CHECKS;
+            check.run();
+        }
         lastLine = line;
         if (aheadToken != NONE) {
             token = aheadToken;

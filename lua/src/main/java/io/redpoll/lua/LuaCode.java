@@ -15,9 +15,14 @@ public final class LuaCode {
         return compile(source, LuaString.of(name), 0);
     }
 
+    /// @param check runs at the start and after each 64 KB of the text; it may throw to end the compilation
+    public static LuaCode compile(LuaString source, String name, Runnable check) throws LuaSyntaxError {
+        return new LuaCode(new Parser(source, LuaString.of(name), 0, check).chunk());
+    }
+
     /// @param level the nesting depth at which parsing starts; it counts towards the limit on syntax levels
     static LuaCode compile(LuaString source, LuaString name, int level) throws LuaSyntaxError {
-        return new LuaCode(new Parser(source, name, level).chunk());
+        return new LuaCode(new Parser(source, name, level, () -> {}).chunk());
     }
 
     /// An upper estimate of the heap that compiling a text takes.

@@ -8,8 +8,8 @@ final class Parser {
     private final StatementParser body;
 
     /// @param level the nesting depth at which parsing starts; it counts towards the limit on syntax levels
-    Parser(LuaString source, LuaString name, int level) {
-        this.lexer = new Lexer(source, name);
+    Parser(LuaString source, LuaString name, int level, Runnable check) {
+        this.lexer = new Lexer(source, name, check);
         this.tokens = new TokenChecks(lexer, level);
         this.function = new FunctionBuilder(null, lexer, name, 0);
         this.body = new StatementParser(lexer, tokens, function);

@@ -1,6 +1,10 @@
 package io.redpoll.node.scripting;
 
+import io.redpoll.lua.LuaCode;
+import io.redpoll.lua.LuaString;
+import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.MemoryQuota;
+import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import java.util.concurrent.TimeUnit;
@@ -14,7 +18,26 @@ final class AcceptedLibraryQuota implements MemoryQuota {
 
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    /// The whole text may be one string, which the compiler copies so often.
+    private static final long COPIES_OF_A_TOKEN = 4;
+
     private final HeapAccount account = HeapBudget.COMMANDS.open();
+
+    /// Compiles a text, and measures the heap meanwhile. The estimate for clients is several times too high for most.
+    ///
+    /// @throws CommandException if the heap is full
+    static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {
+        var quota = new AcceptedLibraryQuota();
+        try {
+            return LuaCode.compile(source, name, () -> {
+                if (!quota.tryResize(LuaCode.bytesToCompile(source), COPIES_OF_A_TOKEN * source.length())) {
+                    throw CommandException.NEEDS_TOO_MUCH;
+                }
+            });
+        } finally {
+            quota.end();
+        }
+    }
 
     @Override
     public boolean tryResize(long bytes, long newBytes) {

@@ -17,12 +17,15 @@ final class ScriptQuota implements MemoryQuota {
 
     /// Compiles a text.
     ///
-    /// @param wasAccepted whether a master has accepted it, so that it must not be refused
+    /// @param wasAccepted whether a master has accepted it, so that it is refused only if the heap cannot hold it
     /// @throws CommandException if the heap has no room for that
     static LuaCode compile(LuaString source, String name, boolean wasAccepted) throws LuaSyntaxError {
+        if (wasAccepted) {
+            return AcceptedLibraryQuota.compile(source, name);
+        }
         var quota = new ScriptQuota();
         long bytes = LuaCode.bytesToCompile(source);
-        if (bytes > FREE_BYTES && !quota.tryResize(bytes, bytes) && !wasAccepted) {
+        if (bytes > FREE_BYTES && !quota.tryResize(bytes, bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
         try {

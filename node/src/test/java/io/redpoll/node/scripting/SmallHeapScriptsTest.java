@@ -71,15 +71,18 @@ class SmallHeapScriptsTest {
         var variables = "--" + "x".repeat(1 << 20) + "\nlocal s = 'x' for i = 1, 21 do s = s .. s end"
                 + " redis.register_function{function_name = 'f', callback = function() end, description = s}";
         var text = library("large", variables, "return #s");
-        Files.writeString(
-                directory.resolve("appendonly.aof"),
-                "*3\r\n$8\r\nFUNCTION\r\n$4\r\nLOAD\r\n$" + text.length() + "\r\n" + text + "\r\n");
+        var tooLarge = library("huge", "local t = {" + "function(...)end,".repeat(280_000) + "}", "");
+        Files.writeString(directory.resolve("appendonly.aof"), loadCommand(tooLarge) + loadCommand(text));
 
         try (var other = NodeProcess.limitedTo(256, directory, "--appendonly", "yes", "--script-memory-limit", "1mb");
                 var own = new RespClient(other.port)) {
             assertEquals(":2097152", own.ask("FCALL large 0 " + "x".repeat(600_000)));
             assertEquals(":2097152", own.ask("FCALL large 0"), "after its memory was measured again");
         }
+    }
+
+    private static String loadCommand(String text) {
+        return "*3\r\n$8\r\nFUNCTION\r\n$4\r\nLOAD\r\n$" + text.length() + "\r\n" + text + "\r\n";
     }
 
     private static String load(String name, String variables, String body) throws IOException {
