@@ -15,7 +15,8 @@ final class HotFunctions {
 
     /// The limit for the memory of all compiled classes. It is outside the heap, but the size of the heap follows
     /// the memory of the process.
-    static final long CLASSES_BYTES_MAX = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+    static final long CLASSES_BYTES_MAX =
+            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
 
     private static final AtomicLong CLASSES_BYTES = new AtomicLong();
     private static final Cleaner UNLOADED = Cleaner.create();
@@ -33,8 +34,8 @@ final class HotFunctions {
         return Thread.ofPlatform().daemon().name("lua-compiler").unstarted(work);
     }
 
-    /// Compiles a function, or the loop between two of its instructions, on another thread. If the queue is full or
-    /// there is no memory, the function's call counter is reset, so that compilation is requested again later.
+    /// Compiles a function, or the loop between two of its instructions, on another thread. If the queue is full
+    /// or there is no memory, the function's call counter is reset, so that compilation is requested again later.
     static void compile(Prototype prototype, int start, int end) {
         if (!hasRoom()) {
             prototype.cool();

@@ -78,7 +78,8 @@ final class Lexer {
         return aheadToken;
     }
 
-    /// Keeps the code within [LuaCode#bytesToCompile]: a single name can add an upvalue to each enclosing function.
+    /// Keeps the code within [LuaCode#bytesToCompile]: a single name can add an upvalue to each enclosing
+    /// function.
     void countUpvalue() throws LuaSyntaxError {
         if (++upvalueCount > EXTRA_UPVALUES_MAX + source.length) {
             throw errorOfAll("chunk has too many upvalues");

@@ -10,8 +10,8 @@ import io.redpoll.proto.process.HeapBudget;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// The heap for loading a library that a master or an earlier run has accepted: as much as is really free, whatever
-/// the limits for clients are. Used by one thread.
+/// The heap for loading a library that a master or an earlier run has accepted: as much as is really free,
+/// whatever the limits for clients are. Used by one thread.
 final class AcceptedLibraryQuota implements MemoryQuota {
     /// The wait for other commands is limited, because they may need the locks that this thread holds.
     private static final int RETRIES = 20;
@@ -23,7 +23,8 @@ final class AcceptedLibraryQuota implements MemoryQuota {
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();
 
-    /// Compiles a text, and measures the heap meanwhile. The estimate for clients is several times too high for most.
+    /// Compiles a text, and measures the heap meanwhile. The estimate for clients is several times too high for
+    /// most.
     ///
     /// @throws CommandException if the heap is full
     static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {

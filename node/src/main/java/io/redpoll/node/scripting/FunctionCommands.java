@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /// FCALL, FUNCTION.
 public final class FunctionCommands implements Family {
-    /// The longest library from a master or a file, which Redis may have written. Compiling copies it several times.
+    /// The longest library from a master or a file, which Redis may have written. Compiling copies it several
+    /// times.
     private static final int ACCEPTED_TEXT_BYTES_MAX =
             Math.clamp(Runtime.getRuntime().maxMemory() / 12, ScriptCache.TEXT_BYTES_MAX, 32 << 20);
 

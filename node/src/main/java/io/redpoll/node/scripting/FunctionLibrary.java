@@ -27,8 +27,8 @@ record FunctionLibrary(
         ReentrantLock turn,
         LibraryMemory memory,
         CapturedVariables variables) {
-    /// Takes the lock. The run can be killed or moved to a worker thread meanwhile, because the function that holds
-    /// the lock may never end.
+    /// Takes the lock. The run can be killed or moved to a worker thread meanwhile, because the function that
+    /// holds the lock may never end.
     void awaitTurn(LuaRun run) {
         try {
             while (!turn.tryLock(1, TimeUnit.MILLISECONDS)) {

@@ -158,8 +158,8 @@ public final class Functions {
                 .sum();
     }
 
-    /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them. They must
-    /// not be changed.
+    /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them. They
+    /// must not be changed.
     public List<byte[]> texts() {
         return loaded.libraries.values().stream()
                 .map(library -> library.code().bytes())

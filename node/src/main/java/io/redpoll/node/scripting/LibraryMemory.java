@@ -38,7 +38,8 @@ final class LibraryMemory {
         return new LibraryMemory(entryBytes, loadedBytes);
     }
 
-    /// The result of the last measurement, but at least the size after loading: a replica or a restart needs that much.
+    /// The result of the last measurement, but at least the size after loading: a replica or a restart needs that
+    /// much.
     long bytes() {
         return bytes;
     }

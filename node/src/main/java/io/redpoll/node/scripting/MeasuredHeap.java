@@ -5,8 +5,8 @@ import java.util.Arrays;
 
 /// Checks the real use of the heap before a script grows. Safe for any thread.
 ///
-/// A script is charged for the values that it can reach. It can keep more alive, for instance in the Java variables of
-/// 200 nested metamethods. Only the garbage collector finds these.
+/// A script is charged for the values that it can reach. It can keep more alive, for instance in the Java
+/// variables of 200 nested metamethods. Only the garbage collector finds these.
 final class MeasuredHeap {
     private static final Runtime RUNTIME = Runtime.getRuntime();
     private static final long HEAP_BYTES = RUNTIME.maxMemory();

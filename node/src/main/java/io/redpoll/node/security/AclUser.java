@@ -54,8 +54,8 @@ public final class AclUser implements User {
         bytes = ownBytes(name) + next.bytes();
     }
 
-    /// Drops long rules and most of a long name. The user is not charged any more, but a connection that closes slowly
-    /// still refers to it.
+    /// Drops long rules and most of a long name. The user is not charged any more, but a connection that closes
+    /// slowly still refers to it.
     void shrinkAfterRemoval() {
         var fullName = name;
         name = fullName.substring(0, Math.min(fullName.length(), REMOVED_NAME_LENGTH_MAX));

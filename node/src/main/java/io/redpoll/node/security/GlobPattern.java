@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 
 /// A pattern for names of keys or channels. Immutable.
 ///
-/// Matching works outside the heap, so the bytes are copied for each match. A lasting copy would be freed only by the
-/// garbage collector, so ACL SETUSER could pile them up.
+/// Matching works outside the heap, so the bytes are copied for each match. A lasting copy would be freed only by
+/// the garbage collector, so ACL SETUSER could pile them up.
 final class GlobPattern {
     /// An upper estimate of the heap size of a pattern and its rule, without the text.
     private static final int OBJECT_BYTES = 320;
