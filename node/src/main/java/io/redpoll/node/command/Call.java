@@ -374,12 +374,15 @@ public final class Call implements Arguments {
 
     /// Declares how much work the command will do; call it before changing anything. If the work is too much for an
     /// event loop, this method throws: the partial reply is dropped, and the command starts again on a worker
-    /// thread.
+    /// thread. If it cannot restart, it [hands off the event loop][DispatchControl#handOffLoop()] instead.
     ///
     /// @param steps an estimate in units of 100 ns, roughly the number of elements that are read or returned
     public void expect(long steps) {
-        if (steps > STEPS_ON_LOOP_MAX && mayMove()) {
-            throw OffloadException.INSTANCE;
+        if (steps > STEPS_ON_LOOP_MAX) {
+            if (mayMove()) {
+                throw OffloadException.INSTANCE;
+            }
+            control.handOffLoop();
         }
     }
 
@@ -409,7 +412,7 @@ public final class Call implements Arguments {
     public void expectValue(Slice key, int bytesInAStep) {
         long extent = keys().extent(key);
         expect(extent);
-        if (extent > 0 && mayMove()) {
+        if (extent > 0 && (session.isOfScript() || mayMove())) {
             expect(keys().bytes(key, STEPS_ON_LOOP_MAX) / bytesInAStep); // exact, because there are few elements
         }
     }

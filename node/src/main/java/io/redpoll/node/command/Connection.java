@@ -66,6 +66,25 @@ public interface Connection {
         return false;
     }
 
+    /// Called on the event loop before a command that may need [#handOffLoop()].
+    ///
+    /// @return false if the command must not run yet; the connection passes it again in the same turn of the loop
+    default boolean prepareHandoff() {
+        return true;
+    }
+
+    /// Whether the command in progress may call [#handOffLoop()].
+    default boolean mayHandOffLoop() {
+        return false;
+    }
+
+    /// Lets another thread run the event loop until [#takeLoopBack()]. The calling thread keeps the session: the
+    /// events and tasks of this connection wait.
+    default void handOffLoop() {}
+
+    /// Returns when the calling thread runs the event loop again. It must hold no lock.
+    default void takeLoopBack() {}
+
     /// The number of buffers with output that the client has not read.
     default int outputPieces() {
         return 0;

@@ -45,6 +45,15 @@ public interface DispatchControl {
     /// Shows a command to monitors before it runs, for a command that runs others.
     default void monitored(Call call) {}
 
+    /// Called when the command in progress is slow and cannot restart on a worker thread. If possible, another
+    /// thread serves the other clients of the event loop until the command ends.
+    default void handOffLoop() {}
+
+    /// Whether the event loop has been handed off for another command, so that this one cannot do the same.
+    default boolean isStandby() {
+        return false;
+    }
+
     /// Swaps all keys of two databases. Every slot is locked.
     void exchange(int one, int other);
 

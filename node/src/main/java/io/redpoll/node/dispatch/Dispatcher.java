@@ -69,6 +69,7 @@ public final class Dispatcher implements Runner {
 
     private final Access access;
     private final HeldSlots held;
+    private final LoopHandoff handoff;
     private final ReadyKeys ready;
     private final Execution execution;
     private final BlockedClientWaker blocked;
@@ -119,6 +120,7 @@ public final class Dispatcher implements Runner {
         this.access = keyspace.access();
         var recorder = new CommandJournaller(shared.journal());
         this.held = new HeldSlots(keyspace.locks(), shared.longCommands());
+        this.handoff = new LoopHandoff(shared, held);
         this.moving = new MovingKeys(access, shared.keysInTransit());
         this.memory = new MemoryBackPressure(keyspace.evictionLimit());
         this.slots = state.slots();
@@ -144,7 +146,16 @@ public final class Dispatcher implements Runner {
 
     @Override
     public void releaseCachedBlocks() {
-        access.releaseCachedBlocks();
+        ofLoop().access.releaseCachedBlocks();
+    }
+
+    /// The dispatcher for calls from the event loop: another one while a slow command occupies this one.
+    private Dispatcher ofLoop() {
+        return handoff.isActive() ? handoff.standby() : this;
+    }
+
+    LoopHandoff handoff() {
+        return handoff;
     }
 
     Access access() {
@@ -179,6 +190,17 @@ public final class Dispatcher implements Runner {
 
     @Override
     public int run(Session session, Requests requests) {
+        if (handoff.isActive()) {
+            return handoff.standby().run(session, requests);
+        }
+        try {
+            return runBatch(session, requests);
+        } finally {
+            handoff.endBatch();
+        }
+    }
+
+    private int runBatch(Session session, Requests requests) {
         nowMs = clock.nowMs();
         slots = state.slots();
         memory.update(nowMs);
@@ -204,6 +226,7 @@ public final class Dispatcher implements Runner {
     private boolean mayGoOn(Session session, int done) {
         return !session.isWaiting()
                 && !session.isClosing()
+                && !handoff.isActive()
                 && (done == 0 || session.reply().size() <= BATCH_REPLY_BYTES_MAX)
                 && timer.sinceNs() - batchBeganNs <= BATCH_NS_MAX;
     }
@@ -234,6 +257,9 @@ public final class Dispatcher implements Runner {
     /// Runs one request; false if it must be tried again later.
     private boolean step(Session session, Requests requests, int request) {
         var command = commands[request];
+        if (!handoff.prepare(session, command)) {
+            return false;
+        }
         timer.next(command, current);
         var reply = session.reply();
         mark = reply.size();
@@ -353,7 +379,7 @@ public final class Dispatcher implements Runner {
 
     /// Called when a blocked command of this event loop has replied.
     void unblocked(Command command) {
-        timer.unblocked(command);
+        ofLoop().timer.unblocked(command);
     }
 
     /// Records failure and latency of a call that was moved to this thread. The call itself has been counted already.
@@ -682,6 +708,10 @@ public final class Dispatcher implements Runner {
 
     /// Tries to serve the clients blocked on a key. Runs as a task of its own on this dispatcher's event loop.
     void retry(KeyWaits.Queue queue) {
+        if (handoff.isActive()) {
+            handoff.standby().retry(queue);
+            return;
+        }
         nowMs = clock.nowMs();
         ready.add(queue);
         try {
@@ -694,6 +724,6 @@ public final class Dispatcher implements Runner {
 
     @Override
     public void closed(Session session) {
-        watchedKeys.discard(session);
+        ofLoop().watchedKeys.discard(session);
     }
 }

@@ -161,6 +161,16 @@ final class DispatcherServices implements DispatchControl {
     }
 
     @Override
+    public void handOffLoop() {
+        dispatcher.handoff().begin();
+    }
+
+    @Override
+    public boolean isStandby() {
+        return dispatcher.handoff().isStandby();
+    }
+
+    @Override
     public void monitored(Call call) {
         timer.monitored(call);
     }

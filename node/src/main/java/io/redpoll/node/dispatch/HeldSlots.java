@@ -21,6 +21,7 @@ final class HeldSlots {
     /// How long a worker thread waits for a lock while a script is over its time limit.
     private static final long OVERDUE_HOLDER_WAIT_NS = 10_000_000;
 
+    private final SlotLocks briefLocks;
     private SlotLocks locks;
     private final LongCommands longCommands;
     private boolean isPatient;
@@ -49,6 +50,7 @@ final class HeldSlots {
 
     /// @param longCommands the slow commands, which may hold locks for a long time
     HeldSlots(SlotLocks locks, LongCommands longCommands) {
+        this.briefLocks = locks;
         this.locks = locks;
         this.longCommands = longCommands;
     }
@@ -170,6 +172,21 @@ final class HeldSlots {
             patienceNs *= 2;
         }
         return true;
+    }
+
+    /// Tells other threads not to wait for the locks that are held now, or are taken until [#keepBriefly()].
+    void keepForLong() {
+        locks = locks.forLongCommands();
+        if (single != NONE) {
+            locks.keepForLong(single);
+        }
+        for (int i = 0; i < (all ? HashSlot.COUNT : lockedCount); i++) {
+            locks.keepForLong(all ? i : several[i]);
+        }
+    }
+
+    void keepBriefly() {
+        locks = briefLocks;
     }
 
     boolean holdsAll() {

@@ -241,6 +241,7 @@ final class ScriptDispatcher implements ScriptCalls {
         if (mayRestart()) {
             throw UndeclaredKeyException.INSTANCE;
         }
+        expectWait();
         if (!held.tryOthers(EXTRA_LOCK_NS_MAX)) {
             throw CommandException.SCRIPT_LACKS_LOCKS;
         }
@@ -254,8 +255,16 @@ final class ScriptDispatcher implements ScriptCalls {
         if (mayRestart()) {
             throw UndeclaredKeyException.INSTANCE;
         }
+        expectWait();
         if (!held.tryAnother(slot, EXTRA_LOCK_NS_MAX, () -> isStillHere(slot, command))) {
             throw CommandException.SCRIPT_LACKS_LOCKS;
+        }
+    }
+
+    /// Hands the event loop off if the script may have to wait for the lock of a slow command.
+    private void expectWait() {
+        if (shared.longCommands().any()) {
+            dispatcher.handoff().begin();
         }
     }
 

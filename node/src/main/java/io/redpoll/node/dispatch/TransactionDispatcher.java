@@ -10,6 +10,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.command.Transaction;
 import io.redpoll.node.command.User;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.store.Access;
@@ -105,9 +106,9 @@ final class TransactionDispatcher {
         if (transaction.changesCluster()) {
             throw OffloadException.INSTANCE;
         }
-        boolean isMovable = session.mayMove() && !transaction.needsConnection();
+        boolean isMovable = session.mayMove();
         if (isMovable && STEPS_OF_AN_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
-            throw OffloadException.INSTANCE; // first, because it takes long to read as many commands
+            leaveLoop(transaction); // first, because it takes long to read as many commands
         }
         queued.clear();
         var bytes = transaction.queue();
@@ -125,9 +126,10 @@ final class TransactionDispatcher {
             lock(session);
             if (transaction.isOvertaken(nowMs) || watchedKeys.hasLostWatchedKey(transaction)) {
                 session.reply().nilArray();
-            } else if (isMovable && isLong(session, transaction.bytes(), nowMs)) {
-                throw OffloadException.INSTANCE;
             } else {
+                if (isMovable && isLong(session, transaction.bytes(), nowMs)) {
+                    leaveLoop(transaction);
+                }
                 runLocked(session);
                 dispatcher.serveReady();
             }
@@ -146,6 +148,17 @@ final class TransactionDispatcher {
                 watchedKeys.discard(session);
             }
         }
+    }
+
+    /// Restarts a slow transaction on a worker thread or, if it needs its connection, hands the event loop off.
+    private void leaveLoop(Transaction transaction) {
+        if (!transaction.needsConnection()) {
+            throw OffloadException.INSTANCE;
+        }
+        if (dispatcher.handoff().isStandby()) {
+            throw Route.LATER;
+        }
+        dispatcher.handoff().begin();
     }
 
     /// Takes the locks of all keys of the queue, or all locks if one of its commands uses other keys as well.

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -154,7 +155,7 @@ public final class FunctionCommands implements Family {
 
             @Override
             public @Nullable Object[] run(LuaRun run) {
-                library.awaitTurn(run);
+                awaitTurn(library, call, run);
                 var keyTable = LuaTable.of(run, ScriptArguments.strings(call, 3, 3 + keys));
                 var arguments = LuaTable.of(run, ScriptArguments.strings(call, 3 + keys, call.count()));
                 return run.call(function.body(), keyTable, arguments);
@@ -184,6 +185,20 @@ public final class FunctionCommands implements Family {
                 return !hasBegun || library.variables().areUnchanged();
             }
         });
+    }
+
+    /// Locks a library. An event loop does not wait for a slow function of it.
+    @SuppressWarnings("LockNotBeforeTry") // unlocked when the function ends
+    private static void awaitTurn(FunctionLibrary library, Call call, LuaRun run) {
+        try {
+            if (library.turn().tryLock(ScriptHistory.QUICK_NS_MAX, TimeUnit.NANOSECONDS)) {
+                return;
+            }
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+        }
+        call.expect(Long.MAX_VALUE);
+        library.awaitTurn(run);
     }
 
     final Command function = holds("function")

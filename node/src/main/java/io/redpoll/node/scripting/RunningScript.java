@@ -27,25 +27,26 @@ final class RunningScript {
 
     final boolean isFunction;
 
-    /// The arguments of the command that runs the script, shortened if they are long. Empty if the script runs on an
-    /// event loop, because FUNCTION STATS cannot be answered there meanwhile.
-    final List<String> command;
+    /// The arguments of the command that runs the script, shortened if they are long. Empty while the script runs on
+    /// an event loop, which it does only briefly.
+    volatile List<String> command;
 
     /// When the script began, by `System.nanoTime()`.
     final long startedNs;
 
-    /// Whether the script runs on an event loop.
+    /// Whether the script began on an event loop.
     final boolean isOnLoop;
 
     /// Whether the script may be moved from its event loop to a worker thread.
-    final boolean mayLeave;
+    private final boolean mayLeave;
 
-    /// Whether the script was already asked to move to a worker thread. Used only by the thread of `ScriptInterrupter`.
+    /// Whether the script was already asked to leave its event loop. Used only by the thread of `ScriptInterrupter`.
     boolean isAsked;
 
     /// Whether the script holds the locks of all slots.
     final boolean holdsEverything;
 
+    private final Call call;
     private boolean hasEnded;
     private @Nullable Runnable registration;
 
@@ -67,11 +68,14 @@ final class RunningScript {
         this.isOnLoop = !session.isOffloaded() && session.connection().sharesThread();
         this.mayLeave = call.mayMove();
         this.holdsEverything = holdsEverything;
-        this.command = isOnLoop
-                ? List.of()
-                : IntStream.range(0, Math.min(call.count(), ARGUMENTS_MAX))
-                        .mapToObj(i -> call.at(i).begin(ARGUMENT_BYTES_MAX))
-                        .toList();
+        this.call = call;
+        this.command = isOnLoop ? List.of() : arguments(call);
+    }
+
+    private static List<String> arguments(Call call) {
+        return IntStream.range(0, Math.min(call.count(), ARGUMENTS_MAX))
+                .mapToObj(i -> call.at(i).begin(ARGUMENT_BYTES_MAX))
+                .toList();
     }
 
     static RunningScript of(LuaRun run) {
@@ -108,14 +112,16 @@ final class RunningScript {
         return true;
     }
 
-    /// Aborts the script so that it restarts on a worker thread. Does nothing if the script cannot restart: it must
-    /// then continue on the event loop. Called on the script's own thread, between two instructions.
+    /// Aborts the script so that it restarts on a worker thread. If it cannot restart, another thread takes over the
+    /// event loop. Called on the script's own thread, between two instructions.
     ///
     /// @throws OffloadException to abort the script
     void leaveLoop() {
-        if (calls.mayRestart()) {
+        if (mayLeave && calls.mayRestart()) {
             throw OffloadException.INSTANCE;
         }
+        command = arguments(call);
+        call.control().handOffLoop();
     }
 
     /// The name of the command that kills this script or function.

@@ -4,8 +4,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /// Limits how long scripts run on event loops. A script that takes too long is interrupted once, so that it can restart
-/// on a worker thread. A script that has already written cannot restart, and is registered as a slow command instead:
-/// the other event loops then do not wait for its keys. The checks run on a thread that sleeps while no script runs.
+/// on a worker thread. A script that has already written cannot restart: it hands its event loop off, and is
+/// registered as a slow command. The checks run on a thread that sleeps while no script runs.
 final class ScriptInterrupter implements AutoCloseable {
     private static final long PERIOD_NS = ScriptHistory.QUICK_NS_MAX / 2;
     /// After this many periods without a script, the thread sleeps.
@@ -56,7 +56,7 @@ final class ScriptInterrupter implements AutoCloseable {
         if (System.nanoTime() - script.startedNs <= ScriptHistory.QUICK_NS_MAX) {
             return;
         }
-        if (script.mayLeave && !script.isAsked) {
+        if (script.isOnLoop && !script.isAsked) {
             script.isAsked = true;
             script.run.interrupt(script::leaveLoop);
         } else {

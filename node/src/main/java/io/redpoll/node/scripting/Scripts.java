@@ -78,7 +78,7 @@ public final class Scripts implements AutoCloseable {
         }
         // The arguments are copied for the script, and often again for the command that it calls.
         call.expectBytes(2 * ScriptArguments.bytes(call));
-        if (!history.isQuick() && call.mayMove()) {
+        if ((!history.isQuick() || call.control().isStandby()) && call.mayMove()) {
             throw OffloadException.INSTANCE;
         }
         call.memory().reserveHeap(ScriptArguments.bytes(call));
@@ -147,13 +147,7 @@ public final class Scripts implements AutoCloseable {
     /// @return a task that must run when the script has ended
     private Runnable register(RunningScript script) {
         var stay = longCommands.begin(script.holdsEverything);
-        Runnable overdue = () -> {
-            stay.overdue();
-            if (script.isOnLoop) {
-                script.kill(); // clients of its event loop cannot send SCRIPT KILL
-            }
-        };
-        var alarm = timer.schedule(overdue, busyReplyMs.getAsLong(), TimeUnit.MILLISECONDS);
+        var alarm = timer.schedule(stay::overdue, busyReplyMs.getAsLong(), TimeUnit.MILLISECONDS);
         return () -> {
             alarm.cancel(false);
             stay.end();

@@ -25,6 +25,8 @@ import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -85,11 +87,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private final Session session;
     private final ReplyGate gate;
     private final ReplyQueue replies;
-    private final Requests requests = REQUESTS.get();
     private final DeferredReplies deferred = DeferredReplies.ofCurrentLoop();
 
     private final boolean isPlain;
     private final Runnable flush = this::flush;
+    private final Runnable goOn = this::goOn;
     private @Nullable ByteBuf pending;
     private boolean lent;
     private long argumentBytesMax;
@@ -107,6 +109,20 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Whether its replies wait for the end of the event loop's turn.
     private boolean isDeferred;
+
+    /// Whether its last requests had a command that may hand off the event loop. The next ones then run in a task
+    /// from the start, so that they are not parsed twice.
+    private boolean needsTask;
+
+    /// Whether its requests are running in a task, not in an I/O event: see [HandoffEventLoop].
+    private boolean isInTask;
+
+    /// Whether a task for its requests has been submitted because of [#needsTask].
+    private boolean awaitsTask;
+
+    /// The events and tasks that wait because its command has handed off the event loop, and still uses the session
+    /// and the buffers; null at other times.
+    private @Nullable List<Runnable> postponed;
 
     private boolean counted;
     private boolean isGone;
@@ -183,6 +199,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Closes the client if it has been idle for too long or has too many unread replies. Called once a second if
     /// [#needsCare()].
     void care() {
+        if (postponed != null) {
+            return;
+        }
         if (isIdle()) {
             LOG.log(Level.FINE, "Closing idle client");
             close();
@@ -232,6 +251,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
+        if (postponed != null) {
+            channel.config().setAutoRead(false);
+            postponed.add(() -> channelRead(context, message));
+            return;
+        }
         var received = (ByteBuf) message;
         int readBytes = received.readableBytes();
         bytesReceived += readBytes;
@@ -281,24 +305,33 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (buffer == null || running) {
             return;
         }
+        if (needsTask && !isInTask) {
+            keep(buffer);
+            submitTask();
+            return;
+        }
+        needsTask = false;
         running = true;
         if (session.reply().capacity() == 0) {
             session.reply().begin(deferred.lendBuffer(channel.alloc()));
         }
         session.deliverMail();
         raiseLimits();
+        var requests = REQUESTS.get();
         try {
-            runAll(buffer);
+            runAll(buffer, requests);
             countArguments();
         } finally {
             running = false;
             requests.shrink();
         }
         keep(buffer);
-        flushOrDefer();
+        if (!awaitsTask || session.reply().size() == 0) {
+            flushOrDefer();
+        }
     }
 
-    private void runAll(ByteBuf buffer) {
+    private void runAll(ByteBuf buffer, Requests requests) {
         long beganNs = time.nowNs();
         session.active(beganNs);
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayReadOn()) {
@@ -316,6 +349,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 raiseLimits();
             }
             buffer.skipBytes((int) (next - from));
+            if (needsTask && !isInTask) {
+                submitTask();
+                break;
+            }
             if (reader.error() != null && !session.isWaiting() && !session.isClosing()) {
                 session.reply().error("ERR " + reader.error());
                 session.closing();
@@ -340,10 +377,49 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
     }
 
+    private void submitTask() {
+        if (!awaitsTask) {
+            awaitsTask = true;
+            resume();
+        }
+    }
+
+    @Override
+    public boolean prepareHandoff() {
+        needsTask = channel.eventLoop() instanceof HandoffEventLoop;
+        return isInTask || !needsTask;
+    }
+
+    @Override
+    public boolean mayHandOffLoop() {
+        return isInTask && channel.eventLoop() instanceof HandoffEventLoop loop && loop.mayHandOff();
+    }
+
+    @Override
+    public void handOffLoop() {
+        if (postponed == null) {
+            postponed = new ArrayList<>();
+        }
+        ((HandoffEventLoop) channel.eventLoop()).handOff();
+    }
+
+    @Override
+    public void takeLoopBack() {
+        ((HandoffEventLoop) channel.eventLoop()).takeBack();
+    }
+
+    private void runOrPostpone(Runnable task) {
+        if (postponed == null) {
+            task.run();
+        } else {
+            postponed.add(task);
+        }
+    }
+
     /// Continues after the event loop has served its other clients. The task needs a delay, because it would otherwise
     /// run before they are served.
     private void goOnLater() {
-        channel.eventLoop().schedule(this::goOn, 1, TimeUnit.NANOSECONDS);
+        channel.eventLoop().schedule(goOn, 1, TimeUnit.NANOSECONDS);
     }
 
     /// Charges the client for the heap memory that the arguments of an incomplete request use, because a request can
@@ -398,6 +474,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     void flushDeferred() {
+        if (postponed != null) {
+            postponed.add(this::flushDeferred);
+            return;
+        }
         if (isDeferred && !isGone) {
             isDeferred = false;
             runGuarded(flush);
@@ -407,6 +487,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// A client that has closed its half of the connection still gets the replies to its last requests.
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (postponed != null) {
+            postponed.add(() -> userEventTriggered(context, event));
+            return;
+        }
+        if (awaitsTask) {
+            execute(() -> userEventTriggered(context, event));
+            return;
+        }
         flushDeferred();
         if (event instanceof ChannelInputShutdownEvent) {
             SocketBuffers.close(channel);
@@ -472,6 +560,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void sentReplies() {
+        if (postponed != null) {
+            postponed.add(this::sentReplies);
+            return;
+        }
         checkOutput();
         if (session.isClosing()) {
             finish();
@@ -518,7 +610,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        release();
+        runOrPostpone(this::release);
     }
 
     private void release() {
@@ -576,7 +668,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (channel.eventLoop().inEventLoop() && !running) {
             sendBehindReplies(message);
         } else {
-            channel.eventLoop().execute(() -> sendBehindReplies(message));
+            execute(() -> sendBehindReplies(message));
         }
     }
 
@@ -619,22 +711,34 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void execute(Runnable task) {
-        channel.eventLoop().execute(task);
+        channel.eventLoop().execute(() -> runOrPostpone(task));
     }
 
     @Override
     public Future<?> schedule(Runnable task, long delayMs) {
-        return channel.eventLoop().schedule(task, delayMs, TimeUnit.MILLISECONDS);
+        return channel.eventLoop().schedule(() -> runOrPostpone(task), delayMs, TimeUnit.MILLISECONDS);
     }
 
     /// Always runs as a separate task, because the caller may be processing another client's requests.
     @Override
     public void resume() {
-        channel.eventLoop().execute(this::goOn);
+        channel.eventLoop().execute(goOn);
     }
 
     private void goOn() {
+        if (postponed != null) {
+            return; // the task that has handed off the loop resumes afterwards
+        }
+        awaitsTask = false;
+        isInTask = true;
         runGuarded(this::continueRequests);
+        isInTask = false;
+        var tasks = postponed;
+        if (tasks != null) {
+            postponed = null;
+            tasks.forEach(this::runGuarded);
+            resume();
+        }
     }
 
     private void runGuarded(Runnable task) {
@@ -668,7 +772,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void closeAfterReply() {
-        channel.eventLoop().execute(() -> {
+        execute(() -> {
             session.closing();
             flush();
         });
@@ -676,7 +780,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void closeAfterCommand() {
-        channel.eventLoop().execute(() -> {
+        execute(() -> {
             closesAfterCommand = true;
             var waiting = session.waiting();
             if (waiting == null) {

@@ -63,10 +63,10 @@ public final class RespServer implements AutoCloseable {
         this.sessions = sessions;
         this.gate = gate;
         this.runners = runners;
-        this.loops = EventLoops.make(
+        this.loops = HandoffEventLoop.group(
                 loopCount,
                 Thread.ofPlatform().name("loop-", 0).factory(),
-                () -> new BusyPolling(limits::busyPollUs, MonotonicClock.SYSTEM));
+                EventLoops.transport(() -> new BusyPolling(limits::busyPollUs, MonotonicClock.SYSTEM)));
         this.acceptor = EventLoops.make(1, Thread.ofPlatform().name("acceptor").factory());
         var handshakes = new TlsHandshakes(tls, limits, sessions, MemoryCeiling.PROCESS, this::serve);
         Consumer<Channel> plain = channel -> {

@@ -80,6 +80,12 @@ public final class SlotLocks {
         return WORD.compareAndSet(words, slot, FREE, held);
     }
 
+    /// Marks a lock that the caller holds as [held for long][#isHeldForLong(int)].
+    public void keepForLong(int slot) {
+        assert words[slot] != FREE : "slot " + slot + " is not locked";
+        WORD.setRelease(words, slot, HELD_FOR_LONG);
+    }
+
     public void unlock(int slot) {
         assert words[slot] != FREE : "slot " + slot + " is not locked";
         WORD.setRelease(words, slot, FREE);

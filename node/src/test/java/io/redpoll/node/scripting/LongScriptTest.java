@@ -95,15 +95,18 @@ class LongScriptTest {
         }
     }
 
-    /// SUBSCRIBE is bound to the connection, so that the transaction cannot run on another thread.
+    /// SUBSCRIBE is bound to the connection, so that the transaction cannot restart on another thread.
     @Test
-    void aScriptThatCannotLeaveTheEventLoopIsEnded() throws Exception {
+    void scriptInATransactionWithAConnectionCommandCanBeKilled() throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
             script.ask("MULTI");
             script.ask("EVAL \"while true do end\" 0");
             script.ask("SUBSCRIBE news");
             script.send("EXEC");
+            Await.until("busy", () -> other.ask("PING").equals(BUSY));
+            assertEquals("+OK", other.ask("SCRIPT KILL"));
+            assertTrue(script.read().startsWith("[-ERR Script killed"));
             assertEquals("+PONG", other.ask("PING"));
         }
     }
@@ -121,12 +124,12 @@ class LongScriptTest {
             script.send(text + "long");
             one.send("GET k");
             other.send("GET k");
-            Await.until("told", () -> isToldBusy(one) || isToldBusy(other));
+            Await.until("told", () -> isToldBusy(one));
+            Await.until("told", () -> isToldBusy(other));
         }
     }
 
-    /// Whether the client has received BUSY; sends the GET again after each reply. A client on the script's own event
-    /// loop gets no reply at all.
+    /// Whether the client has received BUSY; sends the GET again after each reply.
     private static boolean isToldBusy(RespClient client) throws IOException {
         if (client.isSilent(10)) {
             return false;

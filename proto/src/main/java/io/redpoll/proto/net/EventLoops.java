@@ -2,6 +2,7 @@ package io.redpoll.proto.net;
 
 import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SelectStrategyFactory;
 import io.netty.channel.epoll.Epoll;
@@ -17,14 +18,11 @@ public final class EventLoops {
     ///
     /// @param count the number of event loops; 0 for two per processor
     public static EventLoopGroup make(int count, ThreadFactory threads) {
-        return make(count, threads, DefaultSelectStrategyFactory.INSTANCE);
+        return new MultiThreadIoEventLoopGroup(count, threads, transport(DefaultSelectStrategyFactory.INSTANCE));
     }
 
-    /// Like [#make(int, ThreadFactory)], with a strategy that decides when an epoll event loop sleeps.
-    public static EventLoopGroup make(int count, ThreadFactory threads, SelectStrategyFactory strategies) {
-        return new MultiThreadIoEventLoopGroup(
-                count,
-                threads,
-                Epoll.isAvailable() ? EpollIoHandler.newFactory(0, strategies) : NioIoHandler.newFactory());
+    /// The fastest transport, with a strategy that decides when an epoll event loop sleeps.
+    public static IoHandlerFactory transport(SelectStrategyFactory strategies) {
+        return Epoll.isAvailable() ? EpollIoHandler.newFactory(0, strategies) : NioIoHandler.newFactory();
     }
 }

@@ -1,0 +1,90 @@
+package io.redpoll.node.dispatch;
+
+import io.redpoll.node.command.Command;
+import io.redpoll.node.command.Connection;
+import io.redpoll.node.command.DiscardingConnection;
+import io.redpoll.node.command.Group;
+import io.redpoll.node.command.Session;
+import org.jspecify.annotations.Nullable;
+
+/// Frees an event loop from a slow command that cannot restart on a worker thread: a script that has written, or a
+/// transaction with a connection command. The command keeps its thread, its dispatcher and its locks. A standby thread
+/// runs the loop meanwhile, with a second dispatcher. Each dispatcher has one instance.
+///
+/// The standby thread cannot hand the loop off again. It sends all scripts to worker threads, and holds such
+/// transactions back.
+final class LoopHandoff {
+    private final DispatchContext shared;
+    private final HeldSlots held;
+
+    /// The connection of the batch in progress, if it has a command that may hand off the loop.
+    private Connection connection = DiscardingConnection.INSTANCE;
+
+    /// The slow command; null unless the loop is handed off.
+    private LongCommands.@Nullable Running command;
+
+    private @Nullable Dispatcher standby;
+    private boolean isStandby;
+
+    LoopHandoff(DispatchContext shared, HeldSlots held) {
+        this.shared = shared;
+        this.held = held;
+    }
+
+    /// Called before each command.
+    ///
+    /// @return false if the batch must end before it: see [Connection#prepareHandoff()]
+    boolean prepare(Session session, Command next) {
+        var transaction = session.transaction();
+        boolean mayHandOff = transaction != null && transaction.isOpen()
+                ? transaction.needsConnection()
+                : next.group() == Group.SCRIPTING;
+        if (!mayHandOff) {
+            return true;
+        }
+        connection = session.connection();
+        return connection.prepareHandoff();
+    }
+
+    /// Hands the event loop off until [#endBatch()], if that is possible and has not happened yet.
+    void begin() {
+        if (command == null && connection.mayHandOffLoop()) {
+            command = shared.longCommands().begin(held.holdsAll());
+            held.keepForLong();
+            connection.handOffLoop();
+        }
+    }
+
+    /// Called after each batch, when its locks have been released.
+    void endBatch() {
+        var ended = command;
+        if (ended != null) {
+            held.keepBriefly();
+            connection.takeLoopBack();
+            command = null;
+            ended.end();
+            if (standby != null) {
+                standby.releaseCachedBlocks();
+            }
+        }
+        connection = DiscardingConnection.INSTANCE;
+    }
+
+    boolean isActive() {
+        return command != null;
+    }
+
+    /// The dispatcher that the event loop must use while the handoff [is active][#isActive()].
+    Dispatcher standby() {
+        if (standby == null) {
+            standby = shared.dispatcher();
+            standby.handoff().isStandby = true;
+        }
+        return standby;
+    }
+
+    /// Whether this object belongs to such a dispatcher.
+    boolean isStandby() {
+        return isStandby;
+    }
+}
