@@ -22,6 +22,7 @@ final class ChangeNotifier {
     private final Tracking tracking;
     private final Notifier notifier;
     private final Invalidator invalidator;
+    private boolean isBlocking;
 
     ChangeNotifier(Watches watches, KeyChangeListeners keyChanges, Counters counters) {
         this.watches = watches;
@@ -35,6 +36,11 @@ final class ChangeNotifier {
     /// Whether any client has to be notified. If not, calling [#changed] and [#told] has no effect.
     boolean isNeeded() {
         return watches.any() || notifications.isOn() || tracking.isOn();
+    }
+
+    /// Sets whether the next changes are those of a blocking command, which cannot move to a worker thread.
+    void blocking(boolean is) {
+        isBlocking = is;
     }
 
     void changed(int database, Slice key, Event event) {
@@ -53,26 +59,34 @@ final class ChangeNotifier {
 
     void told(int database, Slice key, Event event) {
         if (notifications.isOn()) {
-            notifier.tell(database, key, event);
+            notifier.tell(database, key, event, !isBlocking);
+        }
+    }
+
+    private void tellRemoval(int database, Slice key, Event event) {
+        if (notifications.isOn()) {
+            notifier.tell(database, key, event, /* isExpected= */ false);
         }
     }
 
     void removed(int database, Slice key, Removal why) {
+        changed(database, key);
         if (why == Removal.EXPIRED) {
             counters.expiredKeys.increment();
-            changed(database, key, Event.EXPIRED);
+            tellRemoval(database, key, Event.EXPIRED);
         } else {
             counters.evictedKeys.increment();
-            changed(database, key, Event.EVICTED);
+            tellRemoval(database, key, Event.EVICTED);
         }
     }
 
     /// Reports that fields of a hash have expired, and that the hash itself is gone if they were its last fields.
     void fieldsExpired(int database, Slice key, int count, boolean all) {
         counters.expiredSubkeys.add(count);
-        changed(database, key, Event.HEXPIRED);
+        changed(database, key);
+        tellRemoval(database, key, Event.HEXPIRED);
         if (all) {
-            told(database, key, Event.DEL);
+            tellRemoval(database, key, Event.DEL);
         }
     }
 

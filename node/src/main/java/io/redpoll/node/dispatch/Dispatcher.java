@@ -416,6 +416,9 @@ public final class Dispatcher implements Runner {
                 call.expect(Long.MAX_VALUE);
             }
         }
+        if (command.has(Flag.BLOCKING)) {
+            requireRoomForEvents();
+        }
         if (command.hasOneKey()) {
             var key = keys[request];
             call.at(command.firstKey).point(key);
@@ -591,6 +594,9 @@ public final class Dispatcher implements Runner {
         var command = call.command();
         var session = call.session();
         boolean isShort = isShort(session);
+        if (command.group() == Group.SCRIPTING && keyspace.isOverLimit()) {
+            requireRoomForEvents();
+        }
         makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && needsMemory(command)), session);
         if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
             memory.holdBack();
@@ -603,6 +609,9 @@ public final class Dispatcher implements Runner {
         boolean isShort = isShort(session);
         if (!keyspace.isOverLimit() && !isShort) {
             return;
+        }
+        if (grows) {
+            requireRoomForEvents();
         }
         held.release();
         access.begin(0, nowMs);
@@ -622,6 +631,13 @@ public final class Dispatcher implements Runner {
 
     private static boolean needsMemory(Command command) {
         return command.mayAddData || (command.mayAllocate && MemoryBackPressure.isExhausted());
+    }
+
+    /// Holds the command back while too many keyspace events wait to be compared with patterns.
+    private void requireRoomForEvents() {
+        if (shared.notifications().isBehind()) {
+            throw Route.MEMORY_IS_SHORT;
+        }
     }
 
     private boolean isShort(Session session) {

@@ -155,8 +155,8 @@ final class Execution implements KeyChangeListener {
             if (command.isWrite && access.keys().isSnapshotRunning()) {
                 expectCopies(call);
             }
-            if (command.isWrite && notifications.isOn() && command.mayMoveToWorker() && !command.has(Flag.BLOCKING)) {
-                call.expect(notifications.matchingSteps(call));
+            if (notifications.isOn()) {
+                expectEvents(call);
             }
             call.memory().reserveForArguments(length);
             handler.run(call);
@@ -193,6 +193,15 @@ final class Execution implements KeyChangeListener {
         }
         if (isReplyLost) {
             throw CommandException.REPLY_ABOVE_LIMIT;
+        }
+    }
+
+    /// Announces the work of comparing the command's events with patterns.
+    private void expectEvents(Call call) {
+        boolean isBlocking = call.command().has(Flag.BLOCKING);
+        notifier.blocking(isBlocking);
+        if (call.command().mayMoveToWorker() && !isBlocking) {
+            call.expect(notifications.matchingSteps(call));
         }
     }
 
@@ -275,6 +284,11 @@ final class Execution implements KeyChangeListener {
     @Override
     public void told(int database, Slice key, Event event) {
         notifier.told(database, key, event);
+    }
+
+    @Override
+    public boolean isBehind() {
+        return notifications.isBehind();
     }
 
     @Override

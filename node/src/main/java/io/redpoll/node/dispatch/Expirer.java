@@ -91,6 +91,10 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         try {
             while (!closed) {
                 long sweptAtNs = time.nowNs();
+                if (isBehind()) {
+                    LockSupport.parkNanos(this, PERIOD_NS);
+                    continue;
+                }
                 if (sweep(access)) {
                     LockSupport.parkNanos(this, PAUSE_NS);
                     continue;
@@ -140,7 +144,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
                 latency.took("expire-cycle", tookNs);
                 trim(access);
                 notifier.invalidator().endBatch();
-                return keyspace.isBehind(access);
+                return keyspace.isBehind(access) || isBehind();
             }
             return false;
         } finally {
@@ -169,6 +173,11 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     @Override
     public void told(int database, Slice key, Event event) {}
+
+    @Override
+    public boolean isBehind() {
+        return shared.notifications().isBehind();
+    }
 
     @Override
     public void removed(int database, Slice key, Removal why) {

@@ -1,6 +1,7 @@
 package io.redpoll.node.pubsub;
 
 import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.NamePattern;
 import io.redpoll.node.command.Session;
@@ -44,6 +45,11 @@ public final class Channels {
     private static final int REPEATED_BYTES_MAX = 1_000;
     private static final int BYTES_COMPARED_IN_A_STEP = 50;
 
+    /// The most work for one message of [#publishSoon(Slice, Slice)] on the caller's thread. It is low, because one
+    /// command can cause many events.
+    private static final int STEPS_AT_ONCE_MAX = 200;
+
+    private final DeliveryQueue queue = new DeliveryQueue();
     private final LongSupplier unsentBytesMax;
     private final Map<Kind, Map<Name, Set<Subscriber>>> listeners = new EnumMap<>(Kind.class);
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
@@ -76,27 +82,48 @@ public final class Channels {
     ///
     /// @return the number of receivers; a session with two matching subscriptions counts twice
     public int publish(Slice channel, Slice message) {
-        return publish(Name.of(channel), channel, message.toBytes(MESSAGE_BYTES_MAX));
+        return publish(Kind.CHANNEL, Name.of(channel), message.toBytes(MESSAGE_BYTES_MAX), matches(channel));
     }
 
     /// Like [#publish(Slice, Slice)], but does not copy the bytes, which must not be changed any more: for messages
     /// from another node.
     public int publish(byte[] channel, byte[] message) {
         var name = Name.of(channel);
-        if (patternCount() == 0) {
-            synchronized (orderOf(name)) {
-                return deliver(Kind.CHANNEL, name, message);
-            }
-        }
-        try (var buffer = new NameBuffer()) {
-            return publish(name, buffer.of(name), message);
-        }
+        return publish(Kind.CHANNEL, name, message, matches(name));
     }
 
-    private int publish(Name name, Slice channel, byte[] payload) {
-        var matches = matches(channel); // without the lock, because it may take long
+    /// Like [#publish(Slice, Slice)], for a caller that can neither wait nor move to a worker thread. If there are many
+    /// patterns, a background thread compares them.
+    void publishSoon(Slice channel, Slice message) {
+        if (matchingSteps(channel) <= STEPS_AT_ONCE_MAX) {
+            publish(channel, message);
+            return;
+        }
+        var name = Name.of(channel);
+        var payload = message.toBytes(MESSAGE_BYTES_MAX);
+        queue.add((long) channel.length() + payload.length, () -> deliver(Kind.CHANNEL, name, payload, matches(name)));
+    }
+
+    /// Delivers a message at once, unless it would overtake queued ones.
+    private int publish(Kind kind, Name name, byte[] payload, List<Map.Entry<Name, Set<Subscriber>>> matches) {
+        if (queue.isEmpty()) {
+            return deliver(kind, name, payload, matches);
+        }
+        int count = count(kind, name);
+        long bytes = (long) name.bytes().length + payload.length;
+        for (var match : matches) {
+            count += match.getValue().size();
+            bytes += heapBytes(match.getKey()); // the subscription may end meanwhile
+        }
+        if (count > 0) {
+            queue.add(bytes, () -> deliver(kind, name, payload, matches));
+        }
+        return count;
+    }
+
+    private int deliver(Kind kind, Name name, byte[] payload, List<Map.Entry<Name, Set<Subscriber>>> matches) {
         synchronized (orderOf(name)) {
-            int count = deliver(Kind.CHANNEL, name, payload);
+            int count = deliver(kind, name, payload);
             if (!matches.isEmpty()) {
                 var message = new Message(name, payload);
                 for (var match : matches) {
@@ -112,6 +139,16 @@ public final class Channels {
         return patternCount() * (1L + channel.length() / BYTES_COMPARED_IN_A_STEP);
     }
 
+    /// The work of waiting for room for a message: too much for an event loop if the queue is nearly full.
+    long waitingSteps(long bytes) {
+        return queue.isNearlyFull(bytes) ? Call.STEPS_ON_LOOP_MAX + 1 : 0;
+    }
+
+    /// See [DeliveryQueue#isBehind()].
+    boolean isBehind() {
+        return queue.isBehind();
+    }
+
     /// Delivers a message to all subscribers of a shard channel on this node.
     public int publishInShard(Slice channel, Slice message) {
         return publishInShard(Name.of(channel), message.toBytes(MESSAGE_BYTES_MAX));
@@ -123,9 +160,7 @@ public final class Channels {
     }
 
     private int publishInShard(Name name, byte[] payload) {
-        synchronized (orderOf(name)) {
-            return deliver(Kind.SHARD_CHANNEL, name, payload);
-        }
+        return publish(Kind.SHARD_CHANNEL, name, payload, List.of());
     }
 
     private Object orderOf(Name name) {
@@ -135,6 +170,15 @@ public final class Channels {
     private int deliver(Kind kind, Name channel, byte[] payload) {
         var found = listeners(kind).get(channel);
         return found == null ? 0 : deliver(new Message(channel, payload), kind, channel, found);
+    }
+
+    private List<Map.Entry<Name, Set<Subscriber>>> matches(Name channel) {
+        if (patternCount() == 0) {
+            return List.of();
+        }
+        try (var buffer = new NameBuffer()) {
+            return matches(buffer.of(channel));
+        }
     }
 
     /// The patterns that match a channel's name, with their subscribers.

@@ -34,10 +34,11 @@ public final class Notifications {
             return 0;
         }
         if (command.originalName().equals("publish")) {
-            return channels.matchingSteps(call.at(1));
+            return channels.matchingSteps(call.at(1)) + channels.waitingSteps(call.bytesFrom(1));
         }
         long steps = 0;
-        if (on && command.isWrite && command.hasKeys()) {
+        if (on && command.hasKeys() && (command.isWrite || wants(Event.KEYMISS))) {
+            steps = channels.waitingSteps(0);
             var keys = call.positions();
             command.findKeys(call, keys);
             for (int i = 0; i < keys.count(); i++) {
@@ -45,6 +46,11 @@ public final class Notifications {
             }
         }
         return steps;
+    }
+
+    /// Whether so many events wait to be compared with patterns that expiry, eviction and blocking commands must pause.
+    public boolean isBehind() {
+        return channels.isBehind();
     }
 
     /// Whether the event must be published, and there may be subscribers.

@@ -36,24 +36,31 @@ public final class Notifier {
         this.notifications = notifications;
     }
 
-    public void tell(int database, Slice key, Event event) {
+    /// @param isExpected whether the command has announced [the work][Notifications#matchingSteps], and so has left the
+    ///     event loop if there are many patterns
+    public void tell(int database, Slice key, Event event, boolean isExpected) {
         if (!notifications.wants(event) || key.length() > KEY_BYTES_MAX) {
             return;
         }
         var word = Objects.requireNonNull(WORDS.get(event));
         if (notifications.wants(EventClass.KEYSPACE)) {
-            publish("__keyspace@", database, key, word);
+            publish("__keyspace@", database, key, word, isExpected);
         }
         if (notifications.wants(EventClass.KEYEVENT)) {
-            publish("__keyevent@", database, word, key);
+            publish("__keyevent@", database, word, key, isExpected);
         }
     }
 
-    private void publish(String prefix, int database, Slice suffix, Slice message) {
+    private void publish(String prefix, int database, Slice suffix, Slice message, boolean isExpected) {
         name.truncate(0);
         name.plain((prefix + database + "__:").getBytes(StandardCharsets.US_ASCII));
         name.raw(suffix.address(), suffix.length());
-        notifications.channels().publish(channel.point(name.address(), name.size()), message);
+        channel.point(name.address(), name.size());
+        if (isExpected) {
+            notifications.channels().publish(channel, message);
+        } else {
+            notifications.channels().publishSoon(channel, message);
+        }
     }
 
     /// Frees the buffer for the names of channels.

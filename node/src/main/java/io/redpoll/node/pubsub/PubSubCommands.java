@@ -134,7 +134,7 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void publish(Call call) {
-        call.expect(channels.matchingSteps(call.at(1)));
+        call.expect(channels.matchingSteps(call.at(1)) + channels.waitingSteps(call.bytesFrom(1)));
         reserveCopies(call);
         int receivers = channels.publish(call.at(1), call.at(2));
         broadcast.published(call.at(1), call.at(2));
@@ -158,6 +158,7 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void spublish(Call call) {
+        call.expect(channels.waitingSteps(call.bytesFrom(1)));
         reserveCopies(call);
         int receivers = channels.publishInShard(call.at(1), call.at(2));
         broadcast.publishedInShard(call.at(1), call.at(2));

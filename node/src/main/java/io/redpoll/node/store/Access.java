@@ -328,7 +328,7 @@ public final class Access {
         if (!KeyRecord.isExpired(record, nowMs)) {
             return false;
         }
-        if (reaping) {
+        if (reaping && !(reading && isListenerBehind())) {
             remove(record, Removal.EXPIRED);
         }
         return true;
@@ -406,6 +406,11 @@ public final class Access {
         changesBefore++;
         listener.removed(table.database().number, KeyRecord.key(record, removedKey), why);
         table.remove();
+    }
+
+    /// See [KeyChangeListener#isBehind()].
+    boolean isListenerBehind() {
+        return listener.isBehind();
     }
 
     /// Called before many expired fields of a hash are removed or looked at.

@@ -75,7 +75,7 @@ final class Eviction {
         keyBytes = 0;
         wasLockedBriefly = false;
         access.begin(chooseDatabase(policy), access.nowMs());
-        while (vain < VAIN_MAX && keyspace.isOverLimitExactly()) {
+        while (vain < VAIN_MAX && keyspace.isOverLimitExactly() && !access.isListenerBehind()) {
             if (evictOne(policy)) {
                 vain = 0;
                 wasLockedBriefly = false;

@@ -50,7 +50,7 @@ final class Expiry {
         this.fields = access.fieldExpiry();
     }
 
-    /// Whether the last call left fields that were due.
+    /// Whether the last call left keys or fields that were due.
     boolean isBehind() {
         return behind;
     }
@@ -98,7 +98,7 @@ final class Expiry {
                 break;
             }
             long end = Segment.end(word);
-            if (keyBytesLeft > 0 && Segment.earliest(word) <= nowMs) {
+            if (keyBytesLeft > 0 && Segment.earliest(word) <= nowMs && !access.isListenerBehind()) {
                 removeDue(slot, word, position);
                 word = table.segmentAt(slot, position);
             }
@@ -137,11 +137,15 @@ final class Expiry {
         }
         Segment.setEarliest(word, earliest);
         for (int i = 0; i < count; i++) {
+            if (access.isListenerBehind()) {
+                Segment.setEarliest(table.segmentAt(slot, position), nowMs);
+                return;
+            }
             // Looked up again, because a removal may move the segment.
             table.locate(slot, table.segmentAt(slot, position), due[i]);
             access.remove(Segment.record(due[i]), Removal.EXPIRED);
+            removed++;
         }
-        removed += count;
         for (int i = 0; i < hashes; i++) {
             table.locate(slot, table.segmentAt(slot, position), timedHashes[i]);
             removeDueFields(Segment.record(timedHashes[i]));
@@ -151,7 +155,9 @@ final class Expiry {
     /// Removes expired fields of the found hash, up to the limit of this call.
     private void removeDueFields(long record) {
         long left = record;
-        if (fieldsLeft > 0 && FieldTimes.earliest(KeyRecord.valueAddress(record)) <= nowMs) {
+        if (fieldsLeft > 0
+                && !access.isListenerBehind()
+                && FieldTimes.earliest(KeyRecord.valueAddress(record)) <= nowMs) {
             left = fields.remove(KeyRecord.key(record, key), record, fieldsLeft);
             fieldsLeft -= fields.work();
         }

@@ -32,6 +32,11 @@ public interface KeyChangeListener {
     /// this call comes before the command's own change, so that the journal gets a DEL first.
     void removed(int database, Slice key, Removal why);
 
+    /// Back-pressure: while this is true, keys are not evicted, and expired keys are removed only by writes.
+    default boolean isBehind() {
+        return false;
+    }
+
     /// Called before a command removes or checks so many expired fields of a hash that it will be slow; nothing has
     /// changed yet. An implementation may throw, to run the command on another thread.
     default void removingMany() {}

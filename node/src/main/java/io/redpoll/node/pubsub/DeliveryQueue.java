@@ -1,0 +1,84 @@
+package io.redpoll.node.pubsub;
+
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/// Messages that a background thread delivers in order: keyspace events that are still to be compared with many
+/// patterns, and the messages that were published after them. Safe for any thread.
+final class DeliveryQueue {
+    private static final long BYTES_MAX = HeapBudget.CLIENTS.bytesMax() / 8;
+    private static final long BEHIND_BYTES = Math.min(256 << 10, BYTES_MAX / 4);
+
+    /// The approximate heap memory of a queued message, without its bytes.
+    private static final int MESSAGE_HEAP_BYTES = 200;
+
+    private final HeapAccount heap = HeapBudget.CLIENTS.open();
+
+    /// Its thread ends when it is idle.
+    private final Executor thread = new ThreadPoolExecutor(
+            0,
+            1,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().name("pattern-matcher").daemon().factory());
+
+    /// Whether all messages have been delivered.
+    boolean isEmpty() {
+        return heap.usedBytes() == 0;
+    }
+
+    /// Whether so many messages wait that the sources of further ones should pause.
+    boolean isBehind() {
+        return heap.usedBytes() > BEHIND_BYTES;
+    }
+
+    /// Whether [#add(long, Runnable)] may soon have to wait for a message of this size.
+    boolean isNearlyFull(long bytes) {
+        return !isEmpty() && heap.usedBytes() + bytes > BYTES_MAX / 2;
+    }
+
+    /// Runs a delivery after all earlier ones. Waits if the queue is full.
+    ///
+    /// @param bytes the heap memory that the delivery keeps
+    void add(long bytes, Runnable delivery) {
+        long charged = MESSAGE_HEAP_BYTES + bytes;
+        if (!awaitRoom(charged)) {
+            delivery.run();
+            return;
+        }
+        thread.execute(() -> {
+            try {
+                delivery.run();
+            } finally {
+                release(charged);
+            }
+        });
+    }
+
+    /// @return false if the message is too large even for the empty queue, or if the node is shutting down
+    private synchronized boolean awaitRoom(long bytes) {
+        try {
+            while (heap.usedBytes() + bytes > BYTES_MAX) {
+                if (isEmpty()) {
+                    return false;
+                }
+                wait();
+            }
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+        heap.charge(bytes);
+        return true;
+    }
+
+    private synchronized void release(long bytes) {
+        heap.release(bytes);
+        notifyAll();
+    }
+}
