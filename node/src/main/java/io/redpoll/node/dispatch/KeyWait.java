@@ -43,6 +43,7 @@ final class KeyWait implements Waiting {
     private final List<KeyWaits.Entry> entries = new ArrayList<>(1);
     private final int requestBytes;
     private @Nullable ByteBuf request;
+    private volatile boolean isRedirectPending;
 
     /// Used only by the session's event loop.
     private @Nullable Future<?> timeout;
@@ -151,14 +152,19 @@ final class KeyWait implements Waiting {
         return request;
     }
 
-    /// Tries again to serve the clients of a queue, on the event loop of this client.
+    /// Tries again to serve the clients of a queue. Called on the event loop of this client.
     void retry(KeyWaits.Queue queue) {
-        session.connection().execute(() -> home.retry(queue));
+        home.retry(queue);
     }
 
     /// In cluster mode: ends the wait if its keys are served elsewhere. While the owner is unknown, the wait continues.
     void redirect(ServingState state) {
+        if (isRedirectPending) {
+            return;
+        }
+        isRedirectPending = true;
         session.connection().execute(() -> {
+            isRedirectPending = false;
             var elsewhere = session.waiting() == this ? Route.checkWaiting(slot, command, session, state) : null;
             if (elsewhere != null && !Route.isHeldBack(elsewhere)) {
                 unblock(elsewhere);

@@ -24,10 +24,15 @@ final class KeyWaits {
     /// The approximate heap memory for waiting for one key, without the key's name.
     private static final int KEY_HEAP_BYTES = 300;
 
+    private static final byte[] NO_KEY = {};
+
     /// The clients blocked on one key, in the order in which they came.
     static final class Queue {
         final int db;
-        final byte[] key;
+
+        /// Emptied when the last client leaves: a slow script may keep the queue, but nobody is charged for it then.
+        volatile byte[] key;
+
         private final int slot;
         private @Nullable Entry first;
         private @Nullable Entry last;
@@ -49,6 +54,7 @@ final class KeyWaits {
         private @Nullable Entry previous;
         private @Nullable Entry next;
         private boolean left;
+        private volatile boolean isRetryPending;
 
         private Entry(KeyWait wait, Queue queue) {
             this.wait = wait;
@@ -141,6 +147,7 @@ final class KeyWaits {
         entriesOfSlot.getAndDecrement(queue.slot);
         if (queue.first == null) {
             queueOfKey.remove(new NamedKey(queue.db, queue.key));
+            queue.key = NO_KEY;
         }
     }
 
@@ -194,11 +201,15 @@ final class KeyWaits {
         queues(db).forEach(queue -> retry(queue));
     }
 
-    /// Like [#retry(int, Slice)].
+    /// Like [#retry(int, Slice)]. Does nothing if an attempt is pending, so that tasks cannot pile up.
     void retry(Queue queue) {
         var entry = first(queue);
-        if (entry != null) {
-            entry.wait.retry(queue);
+        if (entry != null && !entry.isRetryPending) {
+            entry.isRetryPending = true;
+            entry.wait.session().connection().execute(() -> {
+                entry.isRetryPending = false;
+                entry.wait.retry(queue);
+            });
         }
     }
 

@@ -93,6 +93,28 @@ class KeyWaitsTest {
     }
 
     @Test
+    void retriesDoNotPileUp() {
+        var state = new ServingState(true, TwoNodes.SELF);
+        state.slots(TwoNodes.map(TwoNodes.SELF));
+        var dispatch = dispatch(state);
+        loop.client(dispatch).ask("BLPOP foo 0");
+        loop.turn();
+        for (int i = 0; i < 100; i++) {
+            dispatch.lookAgain();
+        }
+        assertEquals(2, loop.pendingTasks());
+    }
+
+    @Test
+    void queueDropsItsKeyWithItsLastClient() {
+        var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
+        loop.client(dispatch).ask("BLPOP foo 0");
+        var queue = dispatch.keyWaits().queues(0).getFirst();
+        dispatch.endWaiting();
+        assertEquals(0, queue.key.length);
+    }
+
+    @Test
     void whoWaitsForASlotThatAnotherServesIsSentThere() {
         var state = new ServingState(true, TwoNodes.SELF);
         state.slots(TwoNodes.map(TwoNodes.SELF));

@@ -22,6 +22,10 @@ final class ManualLoop {
         return new Client(dispatch.dispatcher());
     }
 
+    int pendingTasks() {
+        return tasks.size();
+    }
+
     /// Runs the tasks that are due, including tasks that they add.
     void turn() {
         for (var task = tasks.poll(); task != null; task = tasks.poll()) {
