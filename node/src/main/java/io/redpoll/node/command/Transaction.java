@@ -48,6 +48,7 @@ public final class Transaction {
         this.original = original;
         this.queue = original.queue == null ? null : original.queue.retain();
         this.count = original.count;
+        this.queueHeapBytes = original.queueHeapBytes;
         this.open = original.open;
         this.writes = original.writes;
         this.grows = original.grows;
@@ -151,6 +152,11 @@ public final class Transaction {
         return bytes;
     }
 
+    /// The heap memory that EXEC needs to run the queue.
+    public long heapBytes() {
+        return queueHeapBytes;
+    }
+
     public int count() {
         return count;
     }
@@ -246,7 +252,9 @@ public final class Transaction {
         if (held != null) {
             held.release();
         }
-        session.hold(-queueHeapBytes);
+        if (original == null) {
+            session.hold(-queueHeapBytes);
+        }
         queueHeapBytes = 0;
     }
 }

@@ -13,6 +13,7 @@ import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
+import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
@@ -53,6 +54,15 @@ public final class TransactionCommands implements Family {
     /// Replies with an array with the reply of each command; nil if a watched key was changed; EXECABORT if a command
     /// could not be queued.
     void exec(Call call) {
+        var transaction = call.session().transaction();
+        if (transaction != null && call.session().isOffloaded()) {
+            try {
+                call.memory().reserveHeap(transaction.heapBytes()); // the client's charge ends if it disconnects
+            } catch (CommandException tooMuch) {
+                call.control().discard(call.session());
+                throw CommandException.execAborted(tooMuch);
+            }
+        }
         call.control().runQueued(call.session());
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -227,6 +228,21 @@ class LongScriptTest {
             }
             assertTrue(replies.contains(BUSY), "at least one found no thread");
             assertEquals("$new", other.ask("EVAL \"return 'new'\" 0"));
+        }
+    }
+
+    @Test
+    void runningTransactionStaysChargedAfterItsClientHasLeft() throws Exception {
+        try (var other = new RespClient(node.port())) {
+            try (var script = new RespClient(node.port())) {
+                script.ask("MULTI");
+                script.ask("EVAL \"while true do end\" 0");
+                script.ask("EXISTS" + " k".repeat(100_000));
+                script.send("EXEC");
+                Await.until("busy", () -> other.ask("PING").equals(BUSY));
+            }
+            assertTrue(HeapBudget.COMMANDS.usedBytes() > MEGABYTE);
+            assertEquals("+OK", other.ask("SCRIPT KILL"));
         }
     }
 
