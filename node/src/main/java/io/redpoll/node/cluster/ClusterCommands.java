@@ -146,14 +146,12 @@ public final class ClusterCommands implements Family {
         }
         int max = (int) Math.min(wanted, Integer.MAX_VALUE);
         int mark = call.reply().size();
-        keyspace.locks().lock(slot);
-        try {
+        call.expect(Math.min(max, keyspace.size(KEY_COUNT_DB, slot)));
+        call.control().withSlot(call, slot, () -> {
             int shown = call.keys()
                     .keysInSlot(slot, max, (key, type) -> call.reply().bulk(key));
             call.reply().arrayFrom(mark, shown);
-        } finally {
-            keyspace.locks().unlock(slot);
-        }
+        });
     }
 
     static int slotAt(Call call, int index) {

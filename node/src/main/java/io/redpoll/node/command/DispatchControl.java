@@ -54,6 +54,14 @@ public interface DispatchControl {
         return false;
     }
 
+    /// Runs a task with a slot locked, for a command that names a slot instead of keys. Its transaction or script may
+    /// hold the lock already.
+    ///
+    /// @throws CommandException if a slow command holds the lock
+    default void withSlot(Call call, int slot, Runnable task) {
+        throw CommandException.error("Only clients can read a slot");
+    }
+
     /// Swaps all keys of two databases. Every slot is locked.
     void exchange(int one, int other);
 

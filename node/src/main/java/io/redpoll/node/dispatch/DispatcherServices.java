@@ -171,6 +171,25 @@ final class DispatcherServices implements DispatchControl {
     }
 
     @Override
+    public void withSlot(Call call, int slot, Runnable task) {
+        if (!transactions.isRunning() && !call.session().isOfScript()) {
+            held.hold(slot);
+        }
+        if (held.holds(slot)) {
+            task.run();
+            return;
+        }
+        if (!keyspace.locks().tryLockOutOfOrder(slot, ScriptDispatcher.EXTRA_LOCK_NS_MAX)) {
+            throw CommandException.BUSY;
+        }
+        try {
+            task.run();
+        } finally {
+            keyspace.locks().unlock(slot);
+        }
+    }
+
+    @Override
     public void monitored(Call call) {
         timer.monitored(call);
     }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// before it has changed anything, it restarts with all slots locked, which has no visible effect. Otherwise it
 /// waits for the extra lock with a timeout, because two such scripts could deadlock.
 final class ScriptDispatcher implements ScriptCalls {
-    private static final long EXTRA_LOCK_NS_MAX = 100_000_000;
+    static final long EXTRA_LOCK_NS_MAX = 100_000_000;
     private static final Bounds NO_SCRIPT = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
 
     private final Dispatcher dispatcher;
