@@ -54,8 +54,8 @@ public interface DispatchControl {
         return false;
     }
 
-    /// Runs a task with a slot locked, for a command that names a slot instead of keys. Its transaction or script may
-    /// hold the lock already.
+    /// Runs a task with a slot locked, for a command that names a slot instead of keys. Its transaction or script
+    /// may hold the lock already.
     ///
     /// @throws CommandException if a slow command holds the lock
     default void withSlot(Call call, int slot, Runnable task) {

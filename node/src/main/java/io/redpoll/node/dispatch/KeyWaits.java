@@ -30,7 +30,8 @@ final class KeyWaits {
     static final class Queue {
         final int db;
 
-        /// Emptied when the last client leaves: a slow script may keep the queue, but nobody is charged for it then.
+        /// Emptied when the last client leaves: a slow script may keep the queue, but nobody is charged for it
+        /// then.
         volatile byte[] key;
 
         private final int slot;

@@ -8,8 +8,8 @@ import io.redpoll.node.command.Session;
 import org.jspecify.annotations.Nullable;
 
 /// Frees an event loop from a slow command that cannot restart on a worker thread: a script that has written, or a
-/// transaction with a connection command. The command keeps its thread, its dispatcher and its locks. A standby thread
-/// runs the loop meanwhile, with a second dispatcher. Each dispatcher has one instance.
+/// transaction with a connection command. The command keeps its thread, its dispatcher and its locks. A standby
+/// thread runs the loop meanwhile, with a second dispatcher. Each dispatcher has one instance.
 ///
 /// The standby thread cannot hand the loop off again. It sends all scripts to worker threads, and holds such
 /// transactions back.

@@ -45,8 +45,8 @@ public final class Channels {
     private static final int REPEATED_BYTES_MAX = 1_000;
     private static final int BYTES_COMPARED_IN_A_STEP = 50;
 
-    /// The most work for one message of [#publishSoon(Slice, Slice)] on the caller's thread. It is low, because one
-    /// command can cause many events.
+    /// The most work for one message of [#publishSoon(Slice, Slice)] on the caller's thread. It is low, because
+    /// one command can cause many events.
     private static final int STEPS_AT_ONCE_MAX = 200;
 
     private final DeliveryQueue queue = new DeliveryQueue();
@@ -92,8 +92,8 @@ public final class Channels {
         return publish(Kind.CHANNEL, name, message, matches(name));
     }
 
-    /// Like [#publish(Slice, Slice)], for a caller that can neither wait nor move to a worker thread. If there are many
-    /// patterns, a background thread compares them.
+    /// Like [#publish(Slice, Slice)], for a caller that can neither wait nor move to a worker thread. If there are
+    /// many patterns, a background thread compares them.
     void publishSoon(Slice channel, Slice message) {
         if (matchingSteps(channel) <= STEPS_AT_ONCE_MAX) {
             publish(channel, message);

@@ -48,7 +48,8 @@ public final class Notifications {
         return steps;
     }
 
-    /// Whether so many events wait to be compared with patterns that expiry, eviction and blocking commands must pause.
+    /// Whether so many events wait to be compared with patterns that expiry, eviction and blocking commands must
+    /// pause.
     public boolean isBehind() {
         return channels.isBehind();
     }

@@ -36,8 +36,8 @@ public final class Notifier {
         this.notifications = notifications;
     }
 
-    /// @param isExpected whether the command has announced [the work][Notifications#matchingSteps], and so has left the
-    ///     event loop if there are many patterns
+    /// @param isExpected whether the command has announced [the work][Notifications#matchingSteps], and so has
+    ///     left the event loop if there are many patterns
     public void tell(int database, Slice key, Event event, boolean isExpected) {
         if (!notifications.wants(event) || key.length() > KEY_BYTES_MAX) {
             return;

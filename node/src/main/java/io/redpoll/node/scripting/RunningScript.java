@@ -27,8 +27,8 @@ final class RunningScript {
 
     final boolean isFunction;
 
-    /// The arguments of the command that runs the script, shortened if they are long. Empty while the script runs on
-    /// an event loop, which it does only briefly.
+    /// The arguments of the command that runs the script, shortened if they are long. Empty while the script runs
+    /// on an event loop, which it does only briefly.
     volatile List<String> command;
 
     /// When the script began, by `System.nanoTime()`.
@@ -40,7 +40,8 @@ final class RunningScript {
     /// Whether the script may be moved from its event loop to a worker thread.
     private final boolean mayLeave;
 
-    /// Whether the script was already asked to leave its event loop. Used only by the thread of `ScriptInterrupter`.
+    /// Whether the script was already asked to leave its event loop. Used only by the thread of
+    /// `ScriptInterrupter`.
     boolean isAsked;
 
     /// Whether the script holds the locks of all slots.
@@ -112,8 +113,8 @@ final class RunningScript {
         return true;
     }
 
-    /// Aborts the script so that it restarts on a worker thread. If it cannot restart, another thread takes over the
-    /// event loop. Called on the script's own thread, between two instructions.
+    /// Aborts the script so that it restarts on a worker thread. If it cannot restart, another thread takes over
+    /// the event loop. Called on the script's own thread, between two instructions.
     ///
     /// @throws OffloadException to abort the script
     void leaveLoop() {

@@ -120,8 +120,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Whether a task for its requests has been submitted because of [#needsTask].
     private boolean awaitsTask;
 
-    /// The events and tasks that wait because its command has handed off the event loop, and still uses the session
-    /// and the buffers; null at other times.
+    /// The events and tasks that wait because its command has handed off the event loop, and still uses the
+    /// session and the buffers; null at other times.
     private @Nullable List<Runnable> postponed;
 
     private boolean counted;

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 /// Slow commands that cannot restart, on a node with one event loop. They run until another client ends them.
 class LoopHandoffTest {
-    /// Writes, and then runs until the channel ARGV[1] has a subscriber. It waits in a callback, which has Java frames.
+    /// Writes, and then runs until the channel ARGV[1] has a subscriber. It waits in a callback, which has Java
+    /// frames.
     private static final String BODY = "redis.call('incr', KEYS[1]) if ARGV[1] then"
             + " redis.call('publish', 'begun', '') string.gsub('x', 'x', function()"
             + " while redis.call('pubsub', 'numsub', ARGV[1])[2] == 0 do end end) end"

@@ -47,9 +47,8 @@ class ManyPatternsTest {
     }
 
     private void subscribe(int count, String events) throws IOException {
-        patterns.send(IntStream.range(0, count)
-                .mapToObj(i -> " *x" + i)
-                .collect(Collectors.joining("", "PSUBSCRIBE", "")));
+        patterns.send(
+                IntStream.range(0, count).mapToObj(i -> " *x" + i).collect(Collectors.joining("", "PSUBSCRIBE", "")));
         for (int i = 0; i < count; i++) {
             patterns.skip();
         }
