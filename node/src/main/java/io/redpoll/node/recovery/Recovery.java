@@ -641,15 +641,20 @@ public final class Recovery implements AutoCloseable {
     /// Loads the append-only file again, after the data was deleted for an invalid snapshot.
     /// Without such a file, the node stays empty, as in Redis, and [lacks writes][#lacksWrite()].
     public void restoreDeletedData() throws IOException {
-        var writing = writer;
-        if (writing == null
-                || transitory
-                || !writing.isComplete()
-                || dispatch.state().is(ServingState.DISK_FULL)) {
-            writeIsMissing();
-        } else {
-            writing.close();
-            reload();
+        deferSettings();
+        try {
+            var writing = writer;
+            if (writing == null
+                    || transitory
+                    || !writing.isComplete()
+                    || dispatch.state().is(ServingState.DISK_FULL)) {
+                writeIsMissing();
+            } else {
+                writing.close();
+                reload();
+            }
+        } finally {
+            applySettings();
         }
     }
 
