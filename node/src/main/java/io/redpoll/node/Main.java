@@ -1,7 +1,5 @@
 package io.redpoll.node;
 
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.node.memory.Slab;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigFileException;
@@ -11,12 +9,14 @@ import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.RedisLogFormatter;
 import io.redpoll.node.server.Version;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.net.DnsCacheSettings;
 import io.redpoll.proto.process.Daemon;
 import io.redpoll.proto.process.HeapCleaner;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.ServiceManager;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -245,7 +245,7 @@ public final class Feed implements Quorum.Member {
         return true;
     }
 
-    /// As many of these bytes as fit into a message, without a copy.
+    /// As many of these bytes as fit into a message. Protobuf copies them to the heap.
     private ByteString part(long address, int length) {
         return UnsafeByteOperations.unsafeWrap(
                 Memory.segment(address, Math.min(limits.partBytes(), length)).asByteBuffer());

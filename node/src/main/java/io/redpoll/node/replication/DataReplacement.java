@@ -2,7 +2,6 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.journal.Rewrite;
-import io.redpoll.node.recovery.Recovery;
 import io.redpoll.node.store.Keyspace;
 import java.io.IOException;
 import java.util.List;

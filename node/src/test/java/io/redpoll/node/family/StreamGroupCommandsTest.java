@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
 import static io.redpoll.node.Transcript.transcript;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
