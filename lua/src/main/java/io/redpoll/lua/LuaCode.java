@@ -15,6 +15,8 @@ public final class LuaCode {
         return compile(source, LuaString.of(name), 0);
     }
 
+    /// Compiles a text, and lets the caller interrupt that.
+    ///
     /// @param check runs at the start and after each 64 KB of the text; it may throw to end the compilation
     public static LuaCode compile(LuaString source, String name, Runnable check) throws LuaSyntaxError {
         return new LuaCode(new Parser(source, LuaString.of(name), 0, check).chunk());

@@ -36,7 +36,7 @@ final class LoopHandoff {
     /// @return false if the batch must end before it: see [Connection#prepareHandoff()]
     boolean prepare(Session session, Command next) {
         var transaction = session.transaction();
-        boolean mayHandOff = transaction != null && transaction.isOpen()
+        boolean mayHandOff = (transaction != null && transaction.isOpen())
                 ? transaction.needsConnection()
                 : next.group() == Group.SCRIPTING;
         if (!mayHandOff) {

@@ -36,6 +36,8 @@ public final class Notifier {
         this.notifications = notifications;
     }
 
+    /// Publishes a keyspace event, if its kind is enabled.
+    ///
     /// @param isExpected whether the command has announced [the work][Notifications#matchingSteps], and so has
     ///     left the event loop if there are many patterns
     public void tell(int database, Slice key, Event event, boolean isExpected) {

@@ -19,7 +19,7 @@ public final class Streams {
 
     /// The largest chunk, whatever the configured limits are. It leaves room for the other data in the key's record,
     /// and for counters that grow.
-    private static final long CHUNK_BYTES_MAX = Listpack.BYTES_MAX - 1024;
+    private static final long CHUNK_BYTES_MAX = Listpack.BYTES_MAX - 1024L;
 
     /// An entry that is too large for a chunk gets one of its own, which is never copied.
     private static final long ENTRY_BYTES_MAX = Slice.VALUE_BYTES_MAX - 1024;
