@@ -5,7 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 
-/// Closes a connection whose peer asks for new TLS keys again and again, and does not read the answers (RFC 8446,
+/// Closes a connection whose peer asks for new TLS keys repeatedly, and does not read the answers (RFC 8446,
 /// section 4.6.3). The JDK answers each request in a buffer of 16 KiB, without back-pressure.
 ///
 /// Sits between the socket and the handler for TLS, so it knows the answers only by their size.
