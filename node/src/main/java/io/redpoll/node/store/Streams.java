@@ -5,7 +5,6 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.IntFunction;
 
 /// Streams: entries of fields with values, in the order of their ids. One is opened at a time: [#open(Slice)] opens it
@@ -27,12 +26,6 @@ public final class Streams {
     /// The maximum count of numbers that are stored for an entry besides its names and values: its flags and counters,
     /// plus the chunk's if it is the first entry.
     private static final int ENTRY_NUMBERS = 12;
-
-    /// The average size of the unshared names after which a replay begins another chunk.
-    private static final int UNSHARED_NAME_BYTES = 1024;
-
-    /// Shorter names take less memory than the rest of their entry.
-    private static final int SHARED_NAME_BYTES_MIN = 10;
 
     private final Access access;
     private final KeyTable table;
@@ -189,7 +182,7 @@ public final class Streams {
     /// @param words returns the field names and values in alternation, starting at index `from`
     public void append(StreamId id, IntFunction<Slice> words, int from, int pairs) {
         changes++;
-        if (!goToLastChunk() || isFull(textBytes(words, from, pairs), pairs) || shouldShareNames(words, from, pairs)) {
+        if (!goToLastChunk() || isFull(textBytes(words, from, pairs), pairs)) {
             addChunk(id, words, from, pairs);
         } else {
             appendToChunk(id, words, from, pairs);
@@ -242,24 +235,6 @@ public final class Streams {
         Memory.copy(behind, block, bytes);
         StreamRoot.setChunks(root(), tree.insert(0, StreamRoot.chunkMs(root()), StreamRoot.chunkSeq(root()), block));
         resizeRecord(0);
-    }
-
-    /// Whether a replayed entry should begin a chunk, so that later entries can share its names.
-    ///
-    /// A loaded stream has other chunks than the original. If each began with an unusual entry, all others would
-    /// need their own names, and many times the memory. The choice is random, so that no order of entries can
-    /// cause that.
-    private boolean shouldShareNames(IntFunction<Slice> words, int from, int pairs) {
-        if (access.nowMs() != Access.BEFORE_ALL) {
-            return false;
-        }
-        long bytes = pairs;
-        for (int i = 0; i < pairs; i++) {
-            bytes += words.apply(from + 2 * i).length();
-        }
-        return bytes >= SHARED_NAME_BYTES_MIN
-                && ThreadLocalRandom.current().nextInt(UNSHARED_NAME_BYTES) < bytes
-                && !StreamChunk.hasSameFields(chunk, words, from, pairs);
     }
 
     private void resizeRecord(long bytesBehind) {
