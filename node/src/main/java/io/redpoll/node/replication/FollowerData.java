@@ -34,7 +34,8 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
-        this.records = new RecordCheck(data.dispatch().table());
+        this.records = new RecordCheck(
+                data.dispatch().table(), data.dispatch().keyspace().databases());
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 

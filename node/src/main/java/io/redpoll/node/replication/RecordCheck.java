@@ -11,15 +11,16 @@ import io.redpoll.proto.resp.RespReader;
 /// Checks a record of the master before it enters the journal. The append-only file gets its bytes unchanged, and
 /// the node does not start if they are anything but known writes. Used by one thread.
 final class RecordCheck {
-    /// The highest that a file can select. A node with fewer `databases` still passes the record on.
-    private static final int DATABASE_MAX = 255;
+    /// A node with too few `databases` still passes a record on, if the number fits into a frame.
+    private final int databaseMax;
 
     private final CommandFinder finder;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final Requests requests = new Requests();
     private final Slice word = new Slice();
 
-    RecordCheck(CommandTable table) {
+    RecordCheck(CommandTable table, int databases) {
+        this.databaseMax = Math.max(Frame.DB_MAX, databases - 1);
         this.finder = new CommandFinder(table, true);
     }
 
@@ -54,7 +55,7 @@ final class RecordCheck {
         }
         if (!command.isWrite && command.name.equals("select")) {
             long database = argument(1).isLong() ? argument(1).toLong() : -1;
-            if (!isTransaction || database < 0 || database > DATABASE_MAX) {
+            if (!isTransaction || database < 0 || database > databaseMax) {
                 throw new IllegalStateException("a record holds an invalid SELECT");
             }
         }

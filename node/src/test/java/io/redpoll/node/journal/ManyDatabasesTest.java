@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ class ManyDatabasesTest {
 
     @Test
     void writesToHighDatabasesSurviveARestart() throws IOException {
-        try (var node = start();
+        try (var node = start(directory);
                 var client = new RespClient(node.port())) {
             for (int database : DATABASES) {
                 for (var command : List.of("SELECT " + database, "SET k " + database, "MULTI", "INCR k", "EXEC")) {
@@ -27,7 +28,7 @@ class ManyDatabasesTest {
                 }
             }
         }
-        try (var node = start();
+        try (var node = start(directory);
                 var client = new RespClient(node.port())) {
             for (int database : DATABASES) {
                 client.ask("SELECT " + database);
@@ -36,7 +37,26 @@ class ManyDatabasesTest {
         }
     }
 
-    private Node start() throws IOException {
+    @Test
+    void writesToHighDatabasesReachAReplica(@TempDir Path replicaDirectory) throws IOException {
+        try (var master = start(directory);
+                var replica = start(replicaDirectory);
+                var writer = new RespClient(master.port());
+                var reader = new RespClient(replica.port())) {
+            reader.ask("REPLICAOF 127.0.0.1 " + master.port());
+            Await.info(reader, "replication", "master_link_status:up");
+            long fullSyncs = writer.info("sync_full");
+            for (int database : DATABASES) {
+                writer.ask("SELECT " + database);
+                writer.ask("SET k 1");
+                reader.ask("SELECT " + database);
+                Await.until("the write arrives", () -> reader.ask("GET k").equals("$1"));
+            }
+            assertEquals(fullSyncs, writer.info("sync_full"));
+        }
+    }
+
+    private static Node start(Path directory) throws IOException {
         return TestServers.start(Disk.system(), directory, error -> {}, "--databases", "65536", "--appendonly", "yes");
     }
 }
