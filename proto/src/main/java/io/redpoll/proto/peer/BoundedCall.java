@@ -1,11 +1,13 @@
 package io.redpoll.proto.peer;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
 import io.redpoll.proto.process.HeapBudget;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 /// Stands between gRPC and a service, and charges the messages of one call: requests before they are parsed, and
 /// replies that the peer does not read.
 ///
-/// A request that is malformed or does not fit closes the connection. The call alone cannot be closed, because
+/// A request that does not fit closes the connection. The call alone cannot be closed, because
 /// another thread may be sending on it.
 final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// The size limit for requests that carry neither data nor a cluster map.
@@ -80,6 +82,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             if (!isRefused) {
                 service.onMessage(parse(encoded));
             }
+        } catch (InvalidProtocolBufferException malformed) {
+            isRefused = true;
+            throw Status.INTERNAL.withCause(malformed).asRuntimeException(); // gRPC ends the call
         } catch (IOException refused) {
             isRefused = true;
             connection.refuse("bad request for " + method.getFullMethodName() + ": " + refused.getMessage());

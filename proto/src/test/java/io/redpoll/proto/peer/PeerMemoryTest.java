@@ -127,11 +127,6 @@ class PeerMemoryTest {
     }
 
     @Test
-    void malformedRequestClosesTheConnection() throws IOException {
-        assertOnlySenderIsClosed(new GrpcFrames().call(DELIVER).message(new byte[] {10, 99}));
-    }
-
-    @Test
     void unreadSingleRepliesAreBounded() throws IOException {
         server.offer(new ShardGrpc.ShardImplBase() {
             @Override
