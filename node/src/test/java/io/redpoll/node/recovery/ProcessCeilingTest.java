@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Where the ceiling of a process comes from, and what counts towards it.
+/// The memory ceiling of a process follows `maxmemory`, and includes socket buffers.
 @Needs(PROCESS)
 class ProcessCeilingTest {
     private final List<RespClient> slowClients = new ArrayList<>();
