@@ -46,6 +46,7 @@ public final class Session {
     private boolean noEvict;
     private boolean noTouch;
     private boolean importSource;
+    private boolean isLimitedToStaleKeys;
     private boolean followsRedirects;
     private boolean isStrict = true;
 
@@ -359,6 +360,15 @@ public final class Session {
 
     public void importSource(boolean is) {
         importSource = is;
+    }
+
+    /// Whether its commands may use only slots that have moved to another shard.
+    public boolean isLimitedToStaleKeys() {
+        return isLimitedToStaleKeys;
+    }
+
+    public void limitToStaleKeys() {
+        isLimitedToStaleKeys = true;
     }
 
     /// Whether the client has declared with CLIENT CAPA that it understands redirects outside a cluster.

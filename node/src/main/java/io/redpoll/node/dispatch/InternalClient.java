@@ -11,8 +11,6 @@ import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
-import java.util.ArrayList;
-import java.util.List;
 
 /// A client within the node, for commands that must run exactly as if a client had sent them: its commands take the
 /// usual path, including admission and journal. Used by one thread at a time, which holds no slot lock.
@@ -32,8 +30,10 @@ public final class InternalClient implements AutoCloseable {
             RespLimits.DEFAULT.inlineBytes(),
             true);
 
-    /// [#keysInSlot] returns no further keys once their names have this size.
-    private static final int NAMES_BYTES_MAX = 64 << 10;
+    /// The limits of [#writeUnlink]. Its last key may exceed the size.
+    private static final int UNLINK_KEYS_MAX = 100;
+
+    private static final int UNLINK_BYTES_MAX = 64 << 10;
 
     private final DispatchContext dispatch;
     private final Dispatcher dispatcher;
@@ -52,6 +52,12 @@ public final class InternalClient implements AutoCloseable {
     /// Makes its commands see expired keys, because they repeat those of another node, which decides when keys expire.
     public InternalClient withoutExpiry() {
         session.importSource(true);
+        return this;
+    }
+
+    /// Makes its commands fail unless their slot has moved away. That is checked while the slot is locked.
+    public InternalClient onlyForStaleKeys() {
+        session.limitToStaleKeys();
         return this;
     }
 
@@ -106,28 +112,37 @@ public final class InternalClient implements AutoCloseable {
         }
     }
 
-    /// The names of at most `max` keys of a slot. Unlike a command, it includes expired keys.
-    public List<byte[]> keysInSlot(int database, int slot, int max) {
-        var keys = new ArrayList<byte[]>();
+    /// Writes an UNLINK for some keys of a slot, including expired keys.
+    ///
+    /// @return the number of keys; if it is 0, nothing was written
+    public int writeUnlink(int database, int slot) {
         var keyspace = dispatch.keyspace();
-        if (keyspace.size(database, slot) > 0) {
-            var access = dispatcher.access();
-            keyspace.locks().lock(slot);
-            try {
-                access.begin(database, Access.BEFORE_ALL);
-                access.reaping(false);
-                var bytes = new int[1];
-                access.keys().keysInSlot(slot, max, (key, type) -> {
-                    if (bytes[0] < NAMES_BYTES_MAX) {
-                        keys.add(key.toBytes());
-                        bytes[0] += key.length();
-                    }
-                });
-            } finally {
-                keyspace.locks().unlock(slot);
-            }
+        if (keyspace.size(database, slot) == 0) {
+            return 0;
         }
-        return keys;
+        int start = text.size();
+        text.bulk("UNLINK");
+        var count = new int[1];
+        var access = dispatcher.access();
+        keyspace.locks().lock(slot);
+        try {
+            access.begin(database, Access.BEFORE_ALL);
+            access.reaping(false);
+            access.keys().keysInSlot(slot, UNLINK_KEYS_MAX, (key, type) -> {
+                if (text.size() - start < UNLINK_BYTES_MAX) {
+                    text.bulk(key);
+                    count[0]++;
+                }
+            });
+        } finally {
+            keyspace.locks().unlock(slot);
+        }
+        if (count[0] == 0) {
+            text.truncate(start);
+        } else {
+            text.arrayFrom(start, 1 + count[0]);
+        }
+        return count[0];
     }
 
     /// The journal position after this client's last change.

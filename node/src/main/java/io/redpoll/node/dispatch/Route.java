@@ -49,6 +49,9 @@ final class Route {
         // Restrictions are read first, because other threads change the map and then lift a restriction.
         int restrictions = state.restrictions();
         var slots = state.slots();
+        if (session.isLimitedToStaleKeys() && !slots.isMovedAway(slot)) {
+            return CommandException.TRY_AGAIN;
+        }
         boolean isOwn = slots.isServed(slot) || isInvited(slot, command, session, slots);
         if (isOwn && !slots.isReplica() && (restrictions & (ServingState.FOLLOWER | DOWN)) == 0) {
             return null;

@@ -16,10 +16,10 @@ import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.family.ScanCommands.Filter;
 import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
-import java.util.ArrayList;
-import java.util.List;
+import io.redpoll.proto.resp.Requests;
+import io.redpoll.proto.resp.RespLimits;
+import io.redpoll.proto.resp.RespReader;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
@@ -27,9 +27,6 @@ import java.util.function.IntPredicate;
 public final class ClusterScanCommands implements Family {
     /// The maximum number of keys in one DEL that FLUSHSLOT journals.
     private static final int KEYS_IN_A_DEL = 1000;
-
-    /// A DEL gets no more keys once their names have this size, because they are copied to the heap.
-    private static final int BYTES_IN_A_DEL = 256 << 10;
 
     /// The bytes of RESP around a key, with its share of the command's name.
     private static final int KEY_FRAMING_BYTES = 12;
@@ -169,16 +166,10 @@ public final class ClusterScanCommands implements Family {
         var keys = call.keys();
         call.expect(STEPS_TO_DELETE * keys.countInSlot(slot));
         reserveRecord(call, slot);
-        var copy = new NativeBytes();
-        for (var names = nextNames(call, slot); !names.isEmpty(); names = nextNames(call, slot)) {
-            var record = call.journalAs(1 + names.size());
-            record.bulk(JournalKeywords.DEL);
-            for (var name : names) {
-                var key = copy.of(name);
-                record.bulk(key);
-                keys.delete(key);
-            }
-        }
+        int deleted;
+        do {
+            deleted = deleteSome(call, slot);
+        } while (deleted > 0);
         call.reply().ok();
     }
 
@@ -191,15 +182,23 @@ public final class ClusterScanCommands implements Family {
         call.record().reserve(bytes[0]);
     }
 
-    private static List<byte[]> nextNames(Call call, int slot) {
-        var names = new ArrayList<byte[]>();
-        var bytes = new int[1];
-        call.keys().keysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> {
-            if (bytes[0] < BYTES_IN_A_DEL) {
-                names.add(key.toBytes());
-                bytes[0] += key.length();
-            }
-        });
-        return names;
+    /// Deletes the keys of one DEL, and returns their number. The record has the only copy of their names.
+    private static int deleteSome(Call call, int slot) {
+        int count = call.keys().keysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> {});
+        if (count == 0) {
+            return 0;
+        }
+        int start = call.record().size();
+        var record = call.journalAs(1 + count);
+        record.bulk(JournalKeywords.DEL);
+        call.keys().keysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> record.bulk(key));
+
+        var del = new Requests();
+        new RespReader(RespLimits.INTERNAL).read(record.address() + start, record.address() + record.size(), del, 1);
+        var name = new Slice();
+        for (int i = 1; i <= count; i++) {
+            call.keys().delete(name.point(del.address(0, i), del.length(0, i)));
+        }
+        return count;
     }
 }

@@ -1,6 +1,5 @@
 package io.redpoll.node.migration;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.Unpooled;
@@ -113,9 +112,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             return "the slot is not moving to this node";
         }
         try (var client = new InternalClient(dispatch)) {
-            var keys =
-                    request.getKeysList().stream().map(ByteString::toByteArray).toList();
-            StaleKeyCleaner.write(client, "UNLINK", keys);
+            client.text().array(1 + request.getKeysCount());
+            client.text().bulk("UNLINK");
+            request.getKeysList().forEach(key -> client.text().bulk(key.toByteArray()));
             var refusal = Receiving.run(client);
             if (!refusal.isEmpty()) {
                 return refusal;
@@ -301,10 +300,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// Deletes keys that remain from an earlier attempt.
         private String empty(InternalClient writer, int slot) {
             var refusal = "";
-            for (var keys = StaleKeyCleaner.keys(writer, slot);
-                    !keys.isEmpty() && refusal.isEmpty();
-                    keys = StaleKeyCleaner.keys(writer, slot)) {
-                StaleKeyCleaner.write(writer, "UNLINK", keys);
+            while (refusal.isEmpty() && writer.writeUnlink(DATABASE, slot) > 0) {
                 refusal = run(writer);
             }
             return refusal;

@@ -3,8 +3,6 @@ package io.redpoll.node.migration;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -20,7 +18,6 @@ import java.util.stream.IntStream;
 public final class StaleKeyCleaner {
     private static final Logger LOG = Logger.getLogger(StaleKeyCleaner.class.getName());
     private static final int DATABASE = 0;
-    private static final int GROUP_KEYS = 100;
     private static final int STOPS = ServingState.FOLLOWER
             | ServingState.LOADING
             | ServingState.STANDS_STILL
@@ -67,45 +64,22 @@ public final class StaleKeyCleaner {
     /// @return how many there were
     long delete(int... slots) throws InterruptedException {
         long count = 0;
-        try (var client = new InternalClient(dispatch)) {
+        try (var client = new InternalClient(dispatch).onlyForStaleKeys()) {
             for (int slot : slots) {
-                for (var keys = keys(client, slot);
-                        !keys.isEmpty() && delete(client, slot, keys);
-                        keys = keys(client, slot)) {
-                    count += keys.size();
+                for (int some = deleteSome(client, slot); some > 0; some = deleteSome(client, slot)) {
+                    count += some;
                 }
             }
         }
         return count;
     }
 
-    /// Returns some of the keys of a slot, including expired keys.
-    static List<byte[]> keys(InternalClient client, int slot) {
-        return client.keysInSlot(DATABASE, slot, GROUP_KEYS);
-    }
-
-    /// Deletes the keys in a transaction. They are watched first, so that keys that arrive meanwhile are not deleted if
-    /// the slot is moving back.
-    ///
-    /// @return false if the slot does not belong to another shard any more, or if no write is accepted now
-    private boolean delete(InternalClient client, int slot, List<byte[]> keys) throws InterruptedException {
-        write(client, "WATCH", keys);
-        client.run(DATABASE);
+    /// Returns the number of deleted keys; 0 if the slot is empty or is moving back, or if no write is accepted now.
+    private int deleteSome(InternalClient client, int slot) throws InterruptedException {
         if (!dispatch.state().slots().isMovedAway(slot) || dispatch.state().is(STOPS)) {
-            write(client, "UNWATCH", List.of());
-            client.run(DATABASE);
-            return false;
+            return 0;
         }
-        write(client, "MULTI", List.of());
-        write(client, "UNLINK", keys);
-        write(client, "EXEC", List.of());
-        return SlotReceiver.firstError(client.ask(DATABASE)).isEmpty();
-    }
-
-    static void write(InternalClient client, String command, List<byte[]> keys) {
-        var text = client.text();
-        text.array(1 + keys.size());
-        text.bulk(command.getBytes(StandardCharsets.US_ASCII));
-        keys.forEach(text::bulk);
+        int count = client.writeUnlink(DATABASE, slot);
+        return SlotReceiver.firstError(client.ask(DATABASE)).isEmpty() ? count : 0;
     }
 }

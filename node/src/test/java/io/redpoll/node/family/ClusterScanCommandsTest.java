@@ -137,11 +137,11 @@ class ClusterScanCommandsTest {
     }
 
     @Test
-    void flushslotDeletesLongNamesInSeveralBatches() throws IOException {
+    void flushslotDeletesLongNames() throws IOException {
         try (var node = cluster();
                 var peer = new RespClient(node.port())) {
             for (int i = 0; i < 20; i++) {
-                assertEquals("+OK", peer.ask("SET {one}" + i + "k".repeat(50_000) + " v"));
+                assertEquals("+OK", peer.ask("SET {one}" + i + "k".repeat(100_000) + " v"));
             }
             assertEquals(
                     "+OK",

@@ -69,6 +69,7 @@ class FormerSlotsTest {
         assertEquals(
                 ":1",
                 client.ask("EVAL \"for i = 1, " + KEYS + " do redis.call('SET', '{k}' .. i, i) end return 1\" 1 {k}"));
+        assertEquals("+OK", client.ask("RENAME {k}777 {k}" + "long".repeat(25_000)));
         control.onProposal(proposal -> ProposalReply.newBuilder()
                 .setReason("proposed with " + keys() + " keys")
                 .build());
