@@ -59,6 +59,7 @@ public final class Session {
     private @Nullable Session recipient;
     private boolean mayEndReply;
     private boolean isReplyRefused;
+    private int outputRefusals;
 
     /// Offset in the reply buffer at which the reply of the current command begins.
     private int replyStart = Integer.MAX_VALUE;
@@ -181,10 +182,16 @@ public final class Session {
         }
         var receiving = ofCaller();
         boolean takes = receiving.connection.takesReply(bytes);
+        outputRefusals += takes ? 0 : 1;
         if (!takes && receiving == this) {
             closing();
         }
         return takes;
+    }
+
+    /// How often a client was closed because a reply of this session exceeded its limits.
+    public int outputRefusals() {
+        return outputRefusals;
     }
 
     /// Checks that a command can get the off-heap memory that it needs for its work.

@@ -190,10 +190,11 @@ final class KeyWait implements Waiting {
             }
             if (reply != null) {
                 session.sawData(leadership);
-                if (!muted) {
-                    session.reply().raw(reply.memoryAddress(), reply.writerIndex());
+                if (muted) {
+                    reply.release();
+                } else {
+                    session.reply().append(reply);
                 }
-                reply.release();
             }
             goOn();
         });

@@ -316,12 +316,17 @@ final class TransactionDispatcher {
     }
 
     private void runLocked(Session session) {
+        int mark = session.reply().size();
+        int refusals = session.outputRefusals();
         session.reply().array(queued.count());
         dispatcher.beginGroup();
         long entered = timer.enter();
         try {
             for (int i = 0; i < queued.count(); i++) {
                 runOne(session, i);
+                if (session.outputRefusals() != refusals) {
+                    session.reply().truncate(mark); // the client is closed, but all its commands must run
+                }
             }
         } finally {
             timer.leave(entered, call);

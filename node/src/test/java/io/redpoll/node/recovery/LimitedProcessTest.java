@@ -77,6 +77,15 @@ class LimitedProcessTest {
     }
 
     @Test
+    void transactionKeepsNoRepliesAfterItsClientWasClosed() throws IOException {
+        client.ask("RPUSH list " + "x".repeat(900_000));
+
+        connect().sendInline("MULTI\r\n" + "RPOPLPUSH list list\r\n".repeat(500) + "SET done 1\r\nEXEC");
+
+        Await.until("all commands have run", () -> client.ask("GET done").equals("$1"));
+    }
+
+    @Test
     void clientsThatQuitWithoutReadingCountTowardsTheLimits() throws IOException {
         client.ask("SETRANGE large 9000000 x");
 

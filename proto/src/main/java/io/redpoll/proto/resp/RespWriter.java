@@ -196,7 +196,7 @@ public final class RespWriter {
     public void bulk(long address, int length) {
         long bytes = HEADER_MAX + length + 2;
         if (limit - at < bytes) {
-            if (length > UNCHECKED_BYTES_MAX && growthCheck != null && growthCheck.discards(size() + bytes)) {
+            if (discards(bytes)) {
                 return;
             }
             grow(bytes);
@@ -435,7 +435,9 @@ public final class RespWriter {
     public void append(ByteBuf written) {
         if (size() > 0) {
             try {
-                raw(written.memoryAddress(), written.writerIndex());
+                if (!discards(written.writerIndex())) {
+                    raw(written.memoryAddress(), written.writerIndex());
+                }
             } finally {
                 written.release();
             }
@@ -506,6 +508,10 @@ public final class RespWriter {
     private void crlf() {
         Memory.putShort(at, CRLF);
         at += 2;
+    }
+
+    private boolean discards(long bytes) {
+        return bytes > UNCHECKED_BYTES_MAX && growthCheck != null && growthCheck.discards(size() + bytes);
     }
 
     private void ensure(long bytes) {

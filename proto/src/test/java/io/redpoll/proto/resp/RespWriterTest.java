@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Chance;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -175,5 +177,27 @@ class RespWriterTest {
         assertEquals("+OK\r\n:1\r\n", taken(writer));
         assertEquals(0, writer.size());
         assertNull(writer.take());
+    }
+
+    @Test
+    void refusedBufferIsNotAppended() {
+        var large = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+        large.bulk(new byte[2 << 20]);
+        var limited = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+        limited.ok();
+        limited.checkGrowth(new RespWriter.GrowthCheck() {
+            @Override
+            public void grows(long bytes) {}
+
+            @Override
+            public boolean discards(long bytes) {
+                return true;
+            }
+        });
+
+        limited.append(Objects.requireNonNull(large.take()));
+
+        assertEquals(RespWriter.INITIAL_BYTES, limited.capacity());
+        limited.release();
     }
 }
