@@ -170,6 +170,16 @@ public final class Session {
         }
     }
 
+    /// Whether it repeats the commands of a Redis master or a slot migration, so that only errors are read.
+    public boolean ignoresResults() {
+        return importSource && (caller == Caller.MASTER || caller == Caller.INTERNAL);
+    }
+
+    /// Drops the reply of the command in progress.
+    public void discardReply() {
+        isReplyRefused = true;
+    }
+
     /// Drops large replies from now on, for a session whose replies nobody reads.
     public void discardReplies() {
         isReplyRefused = true;

@@ -322,7 +322,7 @@ public final class Dispatcher implements Runner {
 
     private static void awaitRoute(Session session) {
         session.await(() -> {});
-        if (!session.isOffloaded()) { // a worker thread tries again by itself
+        if (session.caller() == Caller.CLIENT && !session.isOffloaded()) { // others try again by themselves
             session.connection().schedule(session::wake, ROUTE_RETRY_MS);
         }
     }

@@ -151,6 +151,10 @@ final class Execution implements KeyChangeListener {
         int mark = session.reply().size();
         boolean isReplyLost = false;
         session.beginReply(!command.isWrite, mark);
+        boolean isResultIgnored = session.ignoresResults() && (command.isWrite || command.isRead);
+        if (isResultIgnored) {
+            session.discardReply();
+        }
         try {
             if (command.isWrite && access.keys().isSnapshotRunning()) {
                 expectCopies(call);
@@ -191,7 +195,9 @@ final class Execution implements KeyChangeListener {
         if (failure != null) {
             throw failure;
         }
-        if (isReplyLost) {
+        if (isResultIgnored) {
+            session.reply().ok();
+        } else if (isReplyLost) {
             throw CommandException.REPLY_ABOVE_LIMIT;
         }
     }

@@ -4,6 +4,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.DiscardingConnection;
+import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.proto.process.HeapBudget;
@@ -90,6 +91,9 @@ public final class InternalClient implements AutoCloseable {
             if (requests.count() == 0) {
                 throw new IllegalArgumentException("a command is incomplete, malformed, or has too many arguments");
             }
+            if (session.isImportSource()) {
+                requireDataCommands();
+            }
             int done = dispatcher.run(session, requests);
             if (done > 0) {
                 from = requests.end(done - 1);
@@ -101,6 +105,16 @@ public final class InternalClient implements AutoCloseable {
         text.clear();
         requests.shrink();
         return session.reply();
+    }
+
+    /// Refuses commands of another node that could close this session, keep memory, or never end.
+    private void requireDataCommands() {
+        for (int i = 0; i < requests.count(); i++) {
+            var command = dispatcher.commandOf(session, requests, i);
+            if (!command.isWrite && !(command.isRead && command.has(Flag.FAST))) {
+                throw new IllegalArgumentException("a command is unknown, or not allowed in a slot migration");
+            }
+        }
     }
 
     /// This session is not notified when a pause ends, so it tries again after a while.

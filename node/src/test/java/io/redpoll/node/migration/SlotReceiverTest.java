@@ -162,6 +162,51 @@ class SlotReceiverTest {
         }
     }
 
+    @Test
+    void connectionCommandIsRefused() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+
+            begin(cluster, channel, answers).onNext(commands("QUIT"));
+
+            var refusal = refusal(answers);
+            assertTrue(refusal.contains("not allowed"), refusal);
+            channel.shutdownNow();
+        }
+    }
+
+    /// The target waits for a newer map before it redirects this command.
+    @Test
+    void heldBackCommandIsTriedAgain() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+
+            begin(cluster, channel, answers).onNext(commands("RESTORE-ASKING b 0 x"));
+
+            var refusal = refusal(answers);
+            assertTrue(refusal.startsWith("MOVED"), refusal);
+            channel.shutdownNow();
+        }
+    }
+
+    /// The replies to one message could otherwise be thousands of times as large as the data.
+    @Test
+    void resultsOfWritesAreNotKept() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            assertEquals("+OK", cluster.atTarget.ask("CONFIG SET commandlog-reply-larger-than 10000"));
+
+            begin(cluster, channel, answers).onNext(commands("RPUSH {k} " + "x".repeat(20_000), "RPOPLPUSH {k} {k}"));
+
+            assertEquals("", refusal(answers));
+            assertEquals(":0", cluster.atTarget.ask("COMMANDLOG LEN LARGE-REPLY"));
+            channel.shutdownNow();
+        }
+    }
+
     private static ManagedChannel channelToTarget(TwoMasterCluster cluster) {
         return PeerChannels.anonymous().to("127.0.0.1", cluster.target.port()).build();
     }
