@@ -11,7 +11,6 @@ import io.redpoll.node.dispatch.CommandLogs.Limits;
 import io.redpoll.node.metrics.HotKeys;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.metrics.SlotCounters;
-import io.redpoll.proto.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the calls of each command on one event loop, measures their time, and logs slow or large calls.
@@ -34,7 +33,6 @@ final class CommandTimer {
     private final int[] pending = new int[SHARED_MAX];
     private final int[] pendingSlots = new int[SHARED_MAX];
     private final KeyPositions positions = new KeyPositions();
-    private final Slice[] fewKeys = new Slice[16];
     private int pendingCount;
     private long pendingBytes;
     private long sinceNs;
@@ -151,12 +149,7 @@ final class CommandTimer {
             return;
         }
         command.findKeys(call, positions);
-        int count = positions.count();
-        var keys = count <= fewKeys.length ? fewKeys : new Slice[count];
-        for (int i = 0; i < count; i++) {
-            keys[i] = call.at(positions.at(i));
-        }
-        search.ran(tookNs, bytes, keys, count);
+        search.ran(tookNs, bytes, i -> call.at(positions.at(i)), positions.count());
     }
 
     /// Shows a command to MONITOR clients now, so that it appears before the commands that it runs.

@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// A search for the keys whose commands cost the most (HOTKEYS). Safe for any thread. Counting takes its lock, so that
@@ -144,9 +145,9 @@ public final class HotKeys {
 
     /// Called after a command on keys. The command's cost is divided equally among the keys.
     ///
-    /// @param keys the command's keys, in the first `count` elements
-    public synchronized void ran(long tookNs, long bytes, Slice[] keys, int count) {
-        if (isOver || count == 0 || !isSelected(keys[0])) {
+    /// @param keys returns each of the command's `count` keys
+    public synchronized void ran(long tookNs, long bytes, IntFunction<Slice> keys, int count) {
+        if (isOver || count == 0 || !isSelected(keys.apply(0))) {
             return;
         }
         ofSelected = ofSelected.plus(tookNs, bytes);
@@ -156,10 +157,10 @@ public final class HotKeys {
         ofSampled = ofSampled.plus(tookNs, bytes);
         for (int i = 0; i < count; i++) {
             if (byTime != null) {
-                byTime.add(keys[i], tookNs / count);
+                byTime.add(keys.apply(i), tookNs / count);
             }
             if (byBytes != null) {
-                byBytes.add(keys[i], bytes / count);
+                byBytes.add(keys.apply(i), bytes / count);
             }
         }
     }

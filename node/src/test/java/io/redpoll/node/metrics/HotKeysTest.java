@@ -33,7 +33,7 @@ class HotKeysTest {
         var search = new HotKeys(BY_BOTH, 5);
         for (int i = 1; i <= 5; i++) {
             search.ran(1000L * i, 60 - i);
-            search.ran(1000L * i, 60 - i, new Slice[] {key(i)}, 1);
+            search.ran(1000L * i, 60 - i, List.of(key(i))::get, 1);
         }
         var found = search.found();
         assertEquals(
@@ -55,9 +55,9 @@ class HotKeysTest {
         var block = Slice.of("c".repeat(2000));
         for (int i = 0; i < 1_000_000; i++) {
             // Represents one of a million keys, which are distinguished only by their hashes.
-            search.ran(100, 100, new Slice[] {cold[0].point(block.address(), 1 + i % 2000, random.nextLong(), 0)}, 1);
+            search.ran(100, 100, List.of(cold[0].point(block.address(), 1 + i % 2000, random.nextLong(), 0))::get, 1);
             if (i % 100 == 0) {
-                search.ran(100, 100, hot.get(i / 100 % 10), 1);
+                search.ran(100, 100, List.of(hot.get(i / 100 % 10))::get, 1);
             }
         }
         var found = ranked(search.found().byTime()).stream().sorted().toList();
@@ -72,7 +72,7 @@ class HotKeysTest {
     @Test
     void severalKeysShareWhatACommandCosts() {
         var search = new HotKeys(BY_BOTH, 0);
-        search.ran(900, 300, new Slice[] {key(1), key(2), key(1), key(9)}, 3);
+        search.ran(900, 300, List.of(key(1), key(2), key(1), key(9))::get, 3);
         assertEquals(List.of("key:1 600", "key:2 300"), ranked(search.found().byTime()));
         assertEquals(List.of("key:1 200", "key:2 100"), ranked(search.found().byBytes()));
     }
@@ -83,7 +83,7 @@ class HotKeysTest {
         slots.set(key(1).slot());
         var search = new HotKeys(new Search(true, false, 10, 0, 1, slots), 0);
         for (int i = 1; i <= 3; i++) {
-            search.ran(100, 10, new Slice[] {key(i)}, 1);
+            search.ran(100, 10, List.of(key(i))::get, 1);
         }
         assertEquals(List.of("key:1 100"), ranked(search.found().byTime()));
         assertEquals(List.of(), search.found().byBytes());
@@ -94,7 +94,7 @@ class HotKeysTest {
     void oneOfAsManyCommandsAsTheRatioSaysIsLookedAt() {
         var search = new HotKeys(new Search(true, false, 10, 0, 10, null), 0);
         for (int i = 0; i < 10_000; i++) {
-            search.ran(1, 0, new Slice[] {key(1)}, 1);
+            search.ran(1, 0, List.of(key(1))::get, 1);
         }
         var found = search.found();
         assertEquals(10_000, found.ofSelected().ns());
@@ -110,7 +110,7 @@ class HotKeysTest {
         long now = System.nanoTime();
         assertTrue(search.goesOn(now));
         assertFalse(search.goesOn(now + TimeUnit.SECONDS.toNanos(2)));
-        search.ran(1, 1, new Slice[] {key(1)}, 1);
+        search.ran(1, 1, List.of(key(1))::get, 1);
         assertTrue(search.found().isOver());
         assertEquals(2000, search.found().tookMs());
         assertEquals(List.of(), search.found().byTime());
