@@ -19,6 +19,10 @@ public final class CommandMemory {
     /// What any command may need for each argument: to parse it in the heap, and to store it as an element.
     public static final int ARGUMENT_BYTES = 64;
 
+    /// A command with more arguments never fits into this heap.
+    public static final int ARGUMENTS_MAX =
+            Math.clamp(HeapBudget.COMMANDS.bytesMax() / ARGUMENT_BYTES, 1, Integer.MAX_VALUE);
+
     /// A write's arguments are copied to the value, to its record, and to the journal.
     private static final int COPIES_OF_A_WRITE = 3;
 

@@ -7,6 +7,7 @@ import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandFinder;
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
@@ -412,6 +413,9 @@ public final class Dispatcher implements Runner {
         executing = true;
         if (call.count() > ARGUMENTS_ON_LOOP_MAX) {
             requireFewArguments(command, call);
+            if (call.count() > CommandMemory.ARGUMENTS_MAX && !call.isFromServer()) {
+                throw CommandException.NEEDS_TOO_MUCH; // before a worker thread keeps them while it waits for a lock
+            }
             if (command.mayMoveToWorker() && !command.has(Flag.BLOCKING)) {
                 call.expect(Long.MAX_VALUE);
             }

@@ -7,7 +7,6 @@ import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.store.Access;
-import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -26,10 +25,7 @@ public final class InternalClient implements AutoCloseable {
 
     /// Allows as many arguments as a client's command may have with this heap. Another node may have a larger one.
     private static final RespLimits LIMITS = new RespLimits(
-            Math.clamp(HeapBudget.COMMANDS.bytesMax() / CommandMemory.ARGUMENT_BYTES, 1, Integer.MAX_VALUE),
-            RespLimits.INTERNAL.argumentBytes(),
-            RespLimits.DEFAULT.inlineBytes(),
-            true);
+            CommandMemory.ARGUMENTS_MAX, RespLimits.INTERNAL.argumentBytes(), RespLimits.DEFAULT.inlineBytes(), true);
 
     /// The limits of [#writeUnlink]. Its last key may exceed the size.
     private static final int UNLINK_KEYS_MAX = 100;

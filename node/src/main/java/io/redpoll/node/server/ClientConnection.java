@@ -47,6 +47,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// How many requests are processed together: enough to overlap their cache misses.
     private static final int BATCH = 64;
 
+    /// How much of a request is parsed before its arguments are charged. One that had to wait is all in the buffer.
+    private static final int PARSED_BYTES_MAX = 128 * 1024;
+
     /// Replies are sent once they have this size, even if there are more requests in the read buffer.
     private static final int REPLY_BYTES_MAX = 256 * 1024;
 
@@ -336,7 +339,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.active(beganNs);
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayReadOn()) {
             long from = buffer.memoryAddress() + buffer.readerIndex();
-            long to = buffer.memoryAddress() + buffer.writerIndex();
+            long end = buffer.memoryAddress() + buffer.writerIndex();
+            long to = Math.min(end, from + reader.knownBytes() + PARSED_BYTES_MAX);
             requests.clear();
             long next = reader.read(from, to, requests, session.isAuthenticated() ? BATCH : 1);
             int complete = requests.count();
@@ -358,7 +362,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 session.closing();
             }
             if (complete == 0 && next == from) {
-                break;
+                if (to == end) {
+                    break;
+                }
+                countArguments();
+                continue;
             }
             if (session.reply().size() > replyBytesMax()) {
                 flush();

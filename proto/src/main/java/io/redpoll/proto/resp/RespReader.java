@@ -75,6 +75,11 @@ public final class RespReader {
         return keptLength.length <= KEPT_MAX ? 0 : HELD_BYTES_PER_ARGUMENT * keptLength.length;
     }
 
+    /// How many bytes of the incomplete request have been parsed, or belong to an argument whose length is known.
+    public long knownBytes() {
+        return resumeOffset + Math.max(0, pendingLength);
+    }
+
     /// The declared length of the argument within which the data has ended; negative if there is none.
     public int incompleteArgumentBytes() {
         return pendingLength;
