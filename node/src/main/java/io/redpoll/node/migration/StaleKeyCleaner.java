@@ -74,7 +74,7 @@ public final class StaleKeyCleaner {
         return count;
     }
 
-    /// Returns the number of deleted keys; 0 if the slot is empty or is moving back, or if no write is accepted now.
+    /// Returns the number of deleted keys; 0 if the slot is empty or moving back, or if writes are stopped.
     private int deleteSome(InternalClient client, int slot) throws InterruptedException {
         if (!dispatch.state().slots().isMovedAway(slot) || dispatch.state().is(STOPS)) {
             return 0;

@@ -47,7 +47,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// How many requests are processed together: enough to overlap their cache misses.
     private static final int BATCH = 64;
 
-    /// How much of a request is parsed before its arguments are charged. One that had to wait is all in the buffer.
+    /// How much of a request is parsed before its arguments are charged. A held-back one is complete.
     private static final int PARSED_BYTES_MAX = 128 * 1024;
 
     /// Replies are sent once they have this size, even if there are more requests in the read buffer.
