@@ -24,6 +24,7 @@ public final class KeyspaceConfig {
     private volatile DefragConfig defrag = DefragConfig.DEFAULT;
     private volatile boolean isImporting;
     private volatile EncodingConfig encodings = EncodingConfig.DEFAULT;
+    private volatile boolean ignoresEncodingLimits;
 
     /// Redis's defaults: no limit, no eviction.
     public KeyspaceConfig() {
@@ -132,7 +133,12 @@ public final class KeyspaceConfig {
 
     /// The current limits of compact encodings, as one immutable object: a caller may keep it during a command.
     public EncodingConfig encodings() {
-        return encodings;
+        return ignoresEncodingLimits ? encodings.mostCompact() : encodings;
+    }
+
+    /// While this is on, values keep their compact encodings for as long as possible.
+    public void ignoreEncodingLimits(boolean on) {
+        ignoresEncodingLimits = on;
     }
 
     public KeyspaceConfig encodings(EncodingConfig limits) {

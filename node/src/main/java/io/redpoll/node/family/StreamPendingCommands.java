@@ -145,7 +145,7 @@ public final class StreamPendingCommands implements Family {
         var asked = new Claim(call, stream.nowMs());
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
-        delivery.reserve(call.count());
+        delivery.reserve(asked.ids.length + 2L); // also for the consumer and its record
         delivery.createConsumer();
         boolean isLastSet = asked.lastId.isAfter(group.last());
         if (isLastSet) {

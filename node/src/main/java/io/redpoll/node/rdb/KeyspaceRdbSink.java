@@ -32,6 +32,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     ///
     /// @param itsExpiryMs a time, or [Strings#NO_EXPIRY]
     public void begin(Slice itsKey, long itsExpiryMs) {
+        access.requireLoadRoom(itsKey.length());
         key = itsKey;
         expiresAtMs = itsExpiryMs;
         claimed = Type.NONE;
@@ -64,11 +65,13 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void string(Slice value) {
+        access.requireLoadRoom(value.length());
         access.strings().set(key, value, expiresAtMs, Event.RESTORE);
     }
 
     @Override
     public void field(Slice field, Slice value, long fieldExpiresAtMs) {
+        access.requireLoadRoom((long) field.length() + value.length());
         if (isFirst(Type.HASH)) {
             access.hashes().claim(key);
         }
@@ -80,6 +83,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void member(Slice member) {
+        access.requireLoadRoom(member.length());
         if (isFirst(Type.SET)) {
             access.sets().claim(key);
         }
@@ -88,6 +92,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void element(Slice element) {
+        access.requireLoadRoom(element.length());
         if (isFirst(Type.LIST)) {
             access.lists().claim(key);
         }
@@ -96,6 +101,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void scored(Slice member, double score) {
+        access.requireLoadRoom(member.length());
         if (isFirst(Type.SORTED_SET)) {
             access.sortedSets().claim(key);
         }
@@ -104,6 +110,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void entry(StreamId id, IntFunction<Slice> words, int pairs) {
+        access.requireLoadRoom(0);
         createStream();
         access.streams().append(id, words, 0, pairs);
     }
@@ -131,11 +138,13 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void producerId(Slice producer, Slice id, StreamId entry) {
+        access.requireLoadRoom(id.length());
         access.streams().producerIds().add(producer, id, entry);
     }
 
     @Override
     public void group(Slice name, StreamId delivered, long read) {
+        access.requireLoadRoom(name.length());
         var stream = access.streams();
         stream.groups()
                 .create(name, delivered, knowsReads ? read : stream.content().readUpTo(delivered));
@@ -144,12 +153,14 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void consumer(Slice name, long seenMs, long activeMs) {
+        access.requireLoadRoom(name.length());
         consumer = access.streams().groups().createConsumer(Objects.requireNonNull(group), name, seenMs);
         consumer.active(activeMs);
     }
 
     @Override
     public void pending(StreamId id, long deliveredMs, long deliveries) {
+        access.requireLoadRoom(0);
         access.streams()
                 .groups()
                 .deliver(

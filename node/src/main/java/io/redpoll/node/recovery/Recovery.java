@@ -21,6 +21,7 @@ import io.redpoll.node.rdb.RdbHeader;
 import io.redpoll.node.rdb.RdbLoad;
 import io.redpoll.node.rdb.SavedPosition;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.LoadLimit;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
@@ -126,9 +127,10 @@ public final class Recovery implements AutoCloseable {
     private @Nullable AofLoadResult loadAtStart(Runnable afterCommand) throws IOException {
         TemporaryFile.deleteAbandoned(disk, config.directory());
         var snapshot = snapshots.get();
+        var limit = dispatch.keyspace().loadLimit();
         if (!config.appendOnly()) {
             if (disk.exists(snapshot.path())) {
-                load(snapshot);
+                load(snapshot, limit);
                 goOnFromSnapshot();
             }
             return null;
@@ -140,7 +142,7 @@ public final class Recovery implements AutoCloseable {
         }
         AofLoadResult loaded;
         try {
-            loaded = load(dispatch.keyspace(), afterCommand);
+            loaded = limit.run(() -> load(dispatch.keyspace(), afterCommand));
         } catch (IOException e) {
             upgrade.undo();
             throw e;
@@ -169,13 +171,13 @@ public final class Recovery implements AutoCloseable {
                 : "";
     }
 
-    private void load(SnapshotConfig snapshot) throws IOException {
+    private void load(SnapshotConfig snapshot, LoadLimit limit) throws IOException {
         long began = System.nanoTime();
         var path = snapshot.path();
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             long size = mapped.byteSize();
-            long bytes = load(path, mapped.address(), size, dispatch.keyspace(), true);
+            long bytes = limit.run(() -> load(path, mapped.address(), size, dispatch.keyspace(), true));
             if (bytes < size) {
                 LOG.log(Level.WARNING, "{0} has {1} bytes after its end, which are ignored", new Object[] {
                     path, Long.toString(size - bytes)

@@ -244,6 +244,12 @@ public final class Access {
     /// that cannot be refused: their master may have had more time to free those values.
     public void awaitRoom(long bytes) {
         keyspace.reclaimer().awaitRoom(bytes);
+        requireLoadRoom(bytes);
+    }
+
+    /// Throws if this many more bytes would take the load at the start above its [LoadLimit].
+    public void requireLoadRoom(long bytes) {
+        keyspace.loadLimit().require(bytes);
     }
 
     /// Frees the memory blocks that the thread has cached but does not currently need.

@@ -36,6 +36,7 @@ public final class Keyspace {
     private final Clock clock;
     private final SlotLocks locks = new SlotLocks();
     private final EvictionLimit evictionLimit;
+    private final LoadLimit loadLimit;
 
     private volatile IntPredicate retained = slot -> false;
     private volatile Runnable onReplicatedWrite = () -> {};
@@ -60,6 +61,7 @@ public final class Keyspace {
         this.evictionLimit = new EvictionLimit(config, slab);
         this.databases = new AtomicReferenceArray<>(config.databases());
         this.reclaimer = new Reclaimer(slab);
+        this.loadLimit = new LoadLimit(this, config);
     }
 
     public SlotLocks locks() {
@@ -177,6 +179,10 @@ public final class Keyspace {
     public boolean isOverLimit() {
         long limit = evictionLimit.bytes();
         return limit != EvictionLimit.NONE && isAbove(limit, slab.used());
+    }
+
+    public LoadLimit loadLimit() {
+        return loadLimit;
     }
 
     public EvictionLimit evictionLimit() {

@@ -2,6 +2,7 @@ package io.redpoll.node.recovery;
 
 import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The writes that a master accepts in a small container also fit on its replica, and at a restart.
 @Needs(PROCESS)
@@ -84,6 +86,36 @@ class LimitedReplayTest {
             }
         }
         assertAfterRestart(":2001", "STRLEN 200016");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"yes", "no"})
+    void restartsWithoutTheRaisedLimitOfAnEncoding(String appendOnly) throws IOException {
+        try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", appendOnly);
+                var client = new RespClient(master.port)) {
+            client.ask("CONFIG SET stream-node-max-bytes 0 appendfsync always");
+            client.ask("EVAL \"for i = 1, 100 do redis.call('XADD', 's', i, string.rep('f', 3e4), 1) end"
+                    + " for i = 1, 100 do redis.call('COPY', 's', i) end\" 0");
+            assertEquals("+OK", client.ask("SAVE"));
+        }
+
+        try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", appendOnly);
+                var client = new RespClient(master.port)) {
+            assertEquals(":101", client.ask("DBSIZE"));
+            assertTrue(master.peakMib() < LIMIT_MIB);
+            client.ask("SADD set " + "x".repeat(100));
+            assertEquals("$hashtable", client.ask("OBJECT ENCODING set"));
+        }
+    }
+
+    @Test
+    void startFailsWithAMessageIfTheDataDoesNotFit() throws IOException {
+        var command = "*4\r\n$8\r\nSETRANGE\r\n$1\r\nk\r\n$9\r\n300000000\r\n$1\r\nx\r\n";
+        Files.writeString(directory.resolve("appendonly.aof"), command);
+
+        var error = assertThrows(IOException.class, () -> startMaster().close());
+
+        assertTrue(error.toString().contains("memory limit of the process: raise it"), error.toString());
     }
 
     private NodeProcess startMaster() throws IOException {
