@@ -24,7 +24,7 @@ final class MemberTable {
     static final int HOME_BYTES = 16;
 
     private static final int COUNT = 8;
-    private static final int DRAWS_MAX = 1 << 20;
+    private static final int DRAWS_MAX = 1024;
 
     private final SlabCache cache;
     private final SegmentedHashTable segments;
@@ -197,7 +197,22 @@ final class MemberTable {
                 return record;
             }
         }
-        throw new AssertionError("no member was found in a table of " + count());
+        return randomOfSparse(root);
+    }
+
+    /// Chooses a segment by its number of records, because most segments of a table that has shrunk are empty.
+    private long randomOfSparse(long root) {
+        long word = SegmentedHashTable.at(root, 0);
+        int left = random.nextInt(count());
+        while (left >= Segment.count(word)) {
+            left -= Segment.count(word);
+            word = SegmentedHashTable.at(root, Segment.end(word));
+        }
+        long record = 0;
+        while (record == 0) {
+            record = SegmentedHashTable.draw(word, random);
+        }
+        return record;
     }
 
     /// Passes about `count` records to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;

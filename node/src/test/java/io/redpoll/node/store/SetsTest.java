@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Seed;
 import java.util.HashMap;
@@ -134,5 +135,27 @@ class SetsTest {
         return onlyNumbers || number % 5 == 0
                 ? Long.toString((long) number << (number % 60))
                 : "member".repeat(number % 12) + number;
+    }
+
+    /// Members whose hashes begin alike make the directory as deep as that of 30 million members.
+    @Test
+    void lastMemberOfAFormerlyHugeSetIsDrawn() {
+        store.with("s", key -> {
+            var name = Slice.of("8 bytes.");
+            sets.claim(key);
+            for (long i = 0; sets.count() <= Segment.capacity(Segment.BUCKETS_MAX); i++) {
+                Memory.putLong(name.address(), i);
+                if (name.point(name.address(), Long.BYTES).hash() >>> 50 == 0) {
+                    sets.add(name);
+                }
+            }
+            while (sets.count() > 1) {
+                assertTrue(sets.remove(sets.random()));
+            }
+            for (int i = 0; i < 1000; i++) {
+                assertTrue(sets.has(sets.random()));
+            }
+            return 0;
+        });
     }
 }
