@@ -62,6 +62,7 @@ public final class BlockingSortedSetCommands implements Family {
         if (!set.claim(key)) {
             return false;
         }
+        SortedSetPopCommands.expectPopping(call, set, 1, max);
         call.reply().array(3);
         call.reply().bulk(key);
         SortedSetPopCommands.pop(call, set, 1, max, false);

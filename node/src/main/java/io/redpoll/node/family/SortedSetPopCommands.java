@@ -74,7 +74,7 @@ public final class SortedSetPopCommands implements Family {
         pop(call, set, popped, max, inPairs);
     }
 
-    private static void expectPopping(Call call, SortedSets set, int popped, boolean max) {
+    static void expectPopping(Call call, SortedSets set, int popped, boolean max) {
         call.expect((long) STEPS_TO_POP * popped);
         set.walk(max ? set.count() - 1 : 0, max);
         long bytes = 0;

@@ -58,6 +58,7 @@ class LargeRepliesTest {
                 "SPOP s 9",
                 "SPOP one",
                 "ZPOPMIN z 10",
+                "BZPOPMIN long 0",
                 "ZMPOP 1 z MAX COUNT 9",
                 "HGETDEL h FIELDS 9 f0 f1 f2 f3 f4 f5 f6 f7 f8",
                 "HGETEX h EX 1000 FIELDS 9 f0 f1 f2 f3 f4 f5 f6 f7 f8",
@@ -67,6 +68,7 @@ class LargeRepliesTest {
         try (var peer = new RespClient(NODE.port())) {
             fill(peer);
             peer.ask("SADD one " + "x".repeat(ELEMENTS * ELEMENT_BYTES));
+            peer.ask("ZADD long 1 " + "x".repeat(ELEMENTS * ELEMENT_BYTES));
             try (var refused = new RespClient(NODE.port())) {
                 var reply = refused.ask(call);
                 assertTrue(reply.startsWith("-") || reply.equals("(closed)"), () -> reply.substring(0, 20));
@@ -76,6 +78,7 @@ class LargeRepliesTest {
             assertEquals(":10", peer.ask("SCARD s"));
             assertEquals(":1", peer.ask("SCARD one"));
             assertEquals(":10", peer.ask("ZCARD z"));
+            assertEquals(":1", peer.ask("ZCARD long"));
             assertEquals(":10", peer.ask("HLEN h"));
             assertEquals("[:-1]", peer.ask("HTTL h FIELDS 1 f0"));
         }
