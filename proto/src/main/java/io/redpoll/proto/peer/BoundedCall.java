@@ -11,10 +11,13 @@ import io.grpc.Status;
 import io.redpoll.proto.process.HeapBudget;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// Stands between gRPC and a service, and charges the messages of one call: requests before they are parsed, and
 /// replies that the peer does not read.
@@ -49,6 +52,16 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     private static final int WAIT_MS_MAX = 1_000;
 
     private static final int RETRY_MS = 10;
+
+    /// These log each exception that ends a call. Kept in a field, because a logger without references loses its
+    /// filter.
+    private static final List<Logger> EXECUTOR_LOGS = List.of(
+            Logger.getLogger("io.grpc.internal.SerializingExecutor"),
+            Logger.getLogger("io.grpc.internal.SerializeReentrantCallsDirectExecutor"));
+
+    static {
+        EXECUTOR_LOGS.forEach(log -> log.setFilter(entry -> !isCausedByPeer(entry.getThrown())));
+    }
 
     private final PeerConnection connection = PeerConnection.current();
     private final PeerMemory.Usage usage = connection.usage();
@@ -93,6 +106,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
                 releaseDownTo(before);
             }
         }
+    }
+
+    private static boolean isCausedByPeer(@Nullable Throwable thrown) {
+        return thrown != null && thrown.getCause() instanceof InvalidProtocolBufferException;
     }
 
     private Q parse(InputStream encoded) throws IOException {
