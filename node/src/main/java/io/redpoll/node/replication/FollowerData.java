@@ -34,8 +34,8 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
-        this.records = new RecordCheck(
-                data.dispatch().table(), data.dispatch().keyspace().databases());
+        int databases = data.keyspace().databases();
+        this.records = new RecordCheck(data.dispatch().table(), databases, data.journal().file()::hasFile);
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 

@@ -7,26 +7,29 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
+import java.util.function.BooleanSupplier;
 
 /// Checks a record of the master before it enters the journal. The append-only file gets its bytes unchanged, and
 /// the node does not start if they are anything but known writes. Used by one thread.
 final class RecordCheck {
-    /// A node with too few `databases` still passes a record on, if the number fits into a frame.
-    private final int databaseMax;
-
+    private final int databases;
+    private final BooleanSupplier hasFile;
     private final CommandFinder finder;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final Requests requests = new Requests();
     private final Slice word = new Slice();
 
-    RecordCheck(CommandTable table, int databases) {
-        this.databaseMax = Math.max(Frame.DB_MAX, databases - 1);
+    /// @param hasFile whether records enter an append-only file now
+    RecordCheck(CommandTable table, int databases, BooleanSupplier hasFile) {
+        this.databases = databases;
+        this.hasFile = hasFile;
         this.finder = new CommandFinder(table, true);
     }
 
     /// @param frame the address of a complete frame with commands
     /// @throws IllegalStateException if the record is refused
     void check(long frame) {
+        requireDatabase(Frame.db(frame));
         boolean isTransaction = (Frame.flags(frame) & Frame.TRANSACTION) != 0;
         long end = Frame.payload(frame) + Frame.length(frame);
         try {
@@ -55,13 +58,22 @@ final class RecordCheck {
         }
         if (!command.isWrite && command.name.equals("select")) {
             long database = argument(1).isLong() ? argument(1).toLong() : -1;
-            if (!isTransaction || database < 0 || database > databaseMax) {
+            if (!isTransaction || database < 0) {
                 throw new IllegalStateException("a record holds an invalid SELECT");
             }
+            requireDatabase(database);
         }
     }
 
     private Slice argument(int index) {
         return word.point(requests.address(0, index), requests.length(0, index));
+    }
+
+    /// Without a file, a node with too few `databases` still passes a record on, if the number fits into a frame.
+    private void requireDatabase(long database) {
+        if (database >= databases && (database > Frame.DB_MAX || hasFile.getAsBoolean())) {
+            throw new IllegalStateException(
+                    "it uses database %d, and there are %d here (databases)".formatted(database, databases));
+        }
     }
 }

@@ -63,6 +63,8 @@ class HostileMasterTest {
                 frame(command("UNKNOWN")),
                 frame(command("WATCH", "k")),
                 frame(set + set),
+                withByte(frame(set), 6, 200),
+                withByte(frame(command("SELECT", "200") + set), 7, Frame.TRANSACTION),
                 withByte(frame(command("SELECT", "999")), 7, Frame.TRANSACTION),
                 withByte(frame("\7\1\0\0\0\0\0\0" + "x".repeat(2000)), 7, Frame.EPOCH));
     }
