@@ -72,6 +72,9 @@ public final class Recovery implements AutoCloseable {
     /// Whether a record of the journal could not be applied, so that the data lacks a write.
     private volatile boolean lacksWrite;
 
+    /// Whether the data was deleted for a snapshot that then failed.
+    private volatile boolean isDataLost;
+
     private volatile long resumableFrom;
 
     /// Whether commands that this node had written to its append-only file failed when the file was loaded.
@@ -466,6 +469,7 @@ public final class Recovery implements AutoCloseable {
     /// Called when all data is replaced.
     public void nothingIsMissing() {
         lacksWrite = false;
+        isDataLost = false;
         hasSkippedWrite = false;
         resumableFrom = 0;
     }
@@ -651,6 +655,7 @@ public final class Recovery implements AutoCloseable {
                     || !writing.isComplete()
                     || dispatch.state().is(ServingState.DISK_FULL)) {
                 writeIsMissing();
+                isDataLost = true;
             } else {
                 writing.close();
                 reload();
@@ -658,6 +663,11 @@ public final class Recovery implements AutoCloseable {
         } finally {
             applySettings();
         }
+    }
+
+    /// Whether the node is empty because [#restoreDeletedData()] had no file to load.
+    public boolean isDataLost() {
+        return isDataLost;
     }
 
     /// Writes what was appended, and calls fsync.

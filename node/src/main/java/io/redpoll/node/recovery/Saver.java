@@ -90,6 +90,7 @@ public final class Saver implements AutoCloseable {
     /// Whether a thread waits to begin a scheduled save. It goes on waiting if the save is cancelled.
     private final AtomicBoolean isAwaitingTurn = new AtomicBoolean();
 
+    private volatile BooleanSupplier isSuspended = () -> false;
     private volatile boolean running;
     private volatile boolean scheduled;
     private volatile boolean cancelled;
@@ -139,9 +140,14 @@ public final class Saver implements AutoCloseable {
         changesSaved = keyspace.changes();
     }
 
+    /// While the condition holds, only an explicit command replaces the file.
+    public void suspendWhile(BooleanSupplier condition) {
+        isSuspended = condition;
+    }
+
     /// Begins a snapshot if one is due by `save`. Called periodically.
     public void beginIfDue() {
-        if (running || scheduled) {
+        if (running || scheduled || !savesByItself()) {
             return;
         }
         long changes = changes();
@@ -149,7 +155,7 @@ public final class Saver implements AutoCloseable {
         if (lastFailed && nowNs - beganNs <= RETRY_NS) {
             return;
         }
-        if (keyspace.flushes() != flushesSaved && savesByItself()) {
+        if (keyspace.flushes() != flushesSaved) {
             begin(() -> {}); // as in Redis: after a crash, the old data would be back
             return;
         }
@@ -529,7 +535,7 @@ public final class Saver implements AutoCloseable {
 
     /// Whether `save` is configured, so that snapshots are made automatically, and when the process ends.
     public boolean savesByItself() {
-        return !config.get().points().isEmpty();
+        return !config.get().points().isEmpty() && !isSuspended.getAsBoolean();
     }
 
     /// Whether a save is in progress in the background.

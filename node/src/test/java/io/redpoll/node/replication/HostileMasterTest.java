@@ -157,4 +157,22 @@ class HostileMasterTest {
             Await.until("the command is refused", () -> node.log().contains("invalid multibulk length"));
         }
     }
+
+    @Test
+    void replicaThatLostItsDataKeepsItsRdbFile() throws Exception {
+        try (var master = new FakeLeader();
+                var node = new NodeProcess(directory, "--maxmemory", "100mb", "--save", "3600 1");
+                var client = new RespClient(node.port)) {
+            client.ask("SET k v");
+            client.ask("SAVE");
+            client.ask("REPLICAOF 127.0.0.1 " + master.port);
+            var stream = master.next();
+            send(stream, Welcome.newBuilder().setFull(true).setMemoryBytes(1L << 40));
+            stream.snapshot(command("UNKNOWN"), false, true);
+            master.next();
+            node.signal("TERM");
+            Await.until("the node ends", () -> node.awaitEnd(0));
+        }
+        assertRestarts();
+    }
 }
