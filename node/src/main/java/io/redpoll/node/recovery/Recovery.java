@@ -58,6 +58,7 @@ public final class Recovery implements AutoCloseable {
     private final Journal journal;
     private Supplier<List<byte[]>> libraries = List::of;
     private @Nullable SavedPosition savedPosition;
+    private Consumer<Keyspace> afterReplayedCommand = _ -> {};
     private Runnable forgettingLibraries = () -> {};
     private Consumer<byte[]> loadingLibrary = text -> {};
     private Function<List<byte[]>, Runnable> replacingLibraries = texts -> () -> {};
@@ -105,11 +106,12 @@ public final class Recovery implements AutoCloseable {
 
     /// Loads the append-only file if `appendonly` is on, and continues to write it; otherwise loads the RDB file.
     ///
-    /// @param afterCommand run after each replayed command, by a thread that holds no slot lock
+    /// @param afterCommand gets the keyspace after each replayed command, also of a rollback; no slot is locked then
     /// @return what was found in the append-only file; null if `appendonly` is off
     /// @throws IOException if the files cannot be used as they are; the message says what to do
-    public @Nullable AofLoadResult start(Runnable afterCommand) throws IOException {
-        var loaded = loadAtStart(afterCommand);
+    public @Nullable AofLoadResult start(Consumer<Keyspace> afterCommand) throws IOException {
+        afterReplayedCommand = afterCommand;
+        var loaded = loadAtStart(() -> afterCommand.accept(dispatch.keyspace()));
         applySettings();
         return loaded;
     }
@@ -295,7 +297,7 @@ public final class Recovery implements AutoCloseable {
     }
 
     private AofLoadResult load(Keyspace into) throws IOException {
-        return load(into, () -> {});
+        return load(into, () -> afterReplayedCommand.accept(into));
     }
 
     private AofLoadResult load(Keyspace into, Runnable afterCommand) throws IOException {
@@ -511,7 +513,7 @@ public final class Recovery implements AutoCloseable {
                 dispatch.keyspace().deleteAllLocked();
             }
             var fresh = keyspaces.get();
-            var loaded = load(fresh);
+            var loaded = load(fresh, () -> {}); // the defragmenter may be waiting for a slot
             if (loaded.end() != journal.end()) {
                 throw new IOException(
                         "the append-only file ends at " + loaded.end() + ", the journal at " + journal.end());

@@ -397,6 +397,7 @@ final class PsyncLink implements MasterLink {
             long openBefore = client.openBytes();
             long done = client.run(buffer.address(), buffer.size(), () -> stopped);
             buffer.drop((int) done);
+            data.keyspace().afterReplicatedWrite();
             position = position.after(openBefore + done - client.openBytes(), client.database());
             if (client.takeAcknowledgementWanted()) {
                 sendAcknowledgement(open);

@@ -48,6 +48,9 @@ public final class Defragmenter implements AutoCloseable {
     /// The wasted bytes after the last round.
     private volatile long wasteLeftBytes;
 
+    /// The same for the rounds of a replay, whose keys the background thread may not see.
+    private long replayWasteLeftBytes;
+
     private long resumedNs;
     private int periods = 1;
 
@@ -105,25 +108,35 @@ public final class Defragmenter implements AutoCloseable {
         LockSupport.unpark(thread);
     }
 
-    /// Defragments in the calling thread if the process has less memory left than is wasted. For the replay at the
-    /// start, which frees and allocates faster than a background thread could follow. Called before [#start()]
-    /// by any thread that holds no slot lock.
-    public void compactIfShortOfMemory() {
+    /// Defragments in the calling thread if the process has less memory left than is wasted. For the replay of a
+    /// file, which frees and allocates faster than a background thread could follow. Called by any thread that holds
+    /// no slot lock.
+    ///
+    /// @param loaded the keyspace that the replay fills
+    public void compactIfShortOfMemory(Keyspace loaded) {
         var ceiling = MemoryCeiling.PROCESS;
-        if (ceiling.bytes() > 0 && keyspace.reclaiming() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
-            keyspace.reclaimer().awaitEnd();
+        if (ceiling.bytes() > 0 && loaded.reclaiming() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
+            loaded.reclaimer().awaitEnd();
         }
         if (ceiling.hasRoom(ceiling.bytes() / 4) || ceiling.hasRoom(wasteBytes())) { // the first check takes no lock
             return;
         }
-        compactNewWaste();
+        compactAfterReplay(loaded);
     }
 
-    /// Like [#compactIfShortOfMemory()], for a replica. It delays replication, so the shortage must be severe.
+    private synchronized void compactAfterReplay(Keyspace loaded) {
+        replayWasteLeftBytes = Math.min(replayWasteLeftBytes, wasteBytes());
+        if (hasNewWaste(replayWasteLeftBytes)) {
+            round(loaded);
+            replayWasteLeftBytes = wasteBytes();
+        }
+    }
+
+    /// Like [#compactIfShortOfMemory], for a replica. It delays replication, so the shortage must be severe.
     private void compactIfFarBehind() {
         var ceiling = MemoryCeiling.PROCESS;
         if (!ceiling.hasRoom(ceiling.bytes() / 4)
-                && hasNewWaste()
+                && hasNewWaste(wasteLeftBytes)
                 && (ceiling.isNear() || wasteBytes() > Math.max(ceiling.roomBytes(), slab.used() / 4))) {
             compactNewWaste();
         }
@@ -131,14 +144,14 @@ public final class Defragmenter implements AutoCloseable {
 
     private synchronized void compactNewWaste() {
         wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
-        if (hasNewWaste()) {
+        if (hasNewWaste(wasteLeftBytes)) {
             round();
             wasteLeftBytes = wasteBytes();
         }
     }
 
-    private boolean hasNewWaste() {
-        return wasteBytes() - wasteLeftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.used() / 32);
+    private boolean hasNewWaste(long leftBytes) {
+        return wasteBytes() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.used() / 32);
     }
 
     private void run() {
@@ -175,14 +188,18 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// Empties some regions; returns whether that freed enough memory.
-    synchronized boolean round() {
+    boolean round() {
+        return round(keyspace);
+    }
+
+    private synchronized boolean round(Keyspace walked) {
         boolean isUrgent = isUrgent();
         if (isUrgent) {
             slab.discardEmptyRegions();
             NativeHeap.trim();
         }
         releaseCaches.run();
-        var access = keyspace.access();
+        var access = walked.access();
         var freed = slab.cache();
         try {
             long bytesMax = Math.max(ROUND_BYTES_MIN, slab.used() / 8);

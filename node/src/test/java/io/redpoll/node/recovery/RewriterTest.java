@@ -91,7 +91,7 @@ class RewriterTest {
     @Test
     void theFileIsStillWrittenIfItsEndCannotBeSavedBeforeACut() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start(() -> {});
+            recovery.start(_ -> {});
             long cut = write();
             write();
             disk.failFiles("cut-");
@@ -104,7 +104,7 @@ class RewriterTest {
     @Test
     void incompleteFileIsNotRolledBack() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start(() -> {});
+            recovery.start(_ -> {});
             journal.resetTo(1024, journal.epochs());
 
             assertFalse(recovery.cutTo(512));
@@ -115,7 +115,7 @@ class RewriterTest {
     void afterThreeFailuresTheNextAttemptWaits() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(() -> {});
+            recovery.start(_ -> {});
             disk.failFiles("base");
             for (int failures = 1; failures <= 3; failures++) {
                 attempt(rewriter, recovery);
@@ -144,7 +144,7 @@ class RewriterTest {
     void theProcessDoesNotEndWithoutTheFirstRewriteAfterAReplacement() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(() -> {});
+            recovery.start(_ -> {});
             write();
             journal.resetTo(1_000, EpochTable.EMPTY);
             var shutdown = new ShutdownRewrite(recovery, rewriter);
@@ -162,7 +162,7 @@ class RewriterTest {
     void aNewRewriteFollowsIfOneIsInProgress() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(() -> {});
+            recovery.start(_ -> {});
             synchronized (disk) { // the first rewrite cannot end meanwhile
                 rewriter.request();
                 Await.until("the first rewrite has begun", () -> !rewriter.isRequested());
