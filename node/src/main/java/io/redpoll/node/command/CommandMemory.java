@@ -76,7 +76,7 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if the process has no room
     public void reserve(long bytes) {
-        if (bytes > UNRESERVED_BYTES_MAX && call.isFromServer()) {
+        if (call.isFromServer()) {
             awaitRoom(bytes);
         } else if (bytes > UNRESERVED_BYTES_MAX) {
             var ceiling = MemoryCeiling.PROCESS;
@@ -112,7 +112,9 @@ public final class CommandMemory {
     /// Like [#require(long)], for each element of a temporary result. A small result always fits.
     public void requireForResult(long bytes) {
         resultBytes += ARGUMENT_BYTES + bytes;
-        if (resultBytes > UNRESERVED_BYTES_MAX && !call.isFromServer()) {
+        if (call.isFromServer()) {
+            awaitRoom(bytes);
+        } else if (resultBytes > UNRESERVED_BYTES_MAX) {
             if (!LargeResults.OF_PROCESS.mayGrow()) {
                 throw CommandException.NEEDS_TOO_MUCH;
             }

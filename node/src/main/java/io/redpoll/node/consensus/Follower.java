@@ -40,6 +40,9 @@ public final class Follower {
     /// disk rarely has room again soon.
     private static final long DISK_RETRY_MS = 10_000;
 
+    /// The longest retry delay while the leader's snapshots cannot be applied.
+    private static final long FULL_RETRY_MS_MAX = 30_000;
+
     /// The delay of an acknowledgement for which nobody waits.
     private static final long ACK_DELAY_MS = 100;
 
@@ -160,6 +163,7 @@ public final class Follower {
     private boolean isAckScheduled;
     private long leaderSentAtNs;
     private long retryMs = RETRY_MS_MIN;
+    private long fullRetryMs = OBJECTION_RETRY_MS;
 
     /// @param lease renewed whenever the leader asks for it
     /// @param caughtUp whether the data here is complete, though possibly old
@@ -381,7 +385,8 @@ public final class Follower {
             caughtUp = false;
         }
         wantsEverything = true;
-        retryMs = OBJECTION_RETRY_MS;
+        retryMs = fullRetryMs;
+        fullRetryMs = Math.min(2 * fullRetryMs, FULL_RETRY_MS_MAX);
         reconnect();
     }
 
@@ -508,6 +513,7 @@ public final class Follower {
         caughtUp = true;
         lastWarning = "";
         retryMs = RETRY_MS_MIN;
+        fullRetryMs = OBJECTION_RETRY_MS;
         node.linked();
         journal.activate();
         acknowledge();

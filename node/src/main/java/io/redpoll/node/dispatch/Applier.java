@@ -182,6 +182,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             if (!isServed && command.name.equals("function|load")) {
                 keepLibrary(call.at(call.count() - 1));
             } else {
+                access.requireLoadRoom(end - address);
                 runAlone(command);
             }
         }
@@ -370,8 +371,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private void runHeld(Command command) {
-        call.memory().awaitRoom(0);
         access.begin(session.db(), Access.BEFORE_ALL);
+        call.memory().awaitRoom(0);
         access.watching(isServed && (notifier.isNeeded() || waits.any()));
         try {
             run(command, call);

@@ -18,6 +18,7 @@ import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.KeyChangeListener;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;
+import io.redpoll.node.store.ReplicaFullException;
 import io.redpoll.node.store.StoreException;
 import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Slice;
@@ -225,6 +226,7 @@ final class Execution implements KeyChangeListener {
         return switch (thrown) {
             case CommandException error -> error;
             case StoreException refusal -> CommandException.of(refusal);
+            case ReplicaFullException full -> CommandException.error(String.valueOf(full.getMessage()));
             case BufferTooLongException _ -> CommandException.REPLY_TOO_LONG;
             case TextTooLongException _ -> CommandException.TEXT_TOO_LONG;
             default -> {

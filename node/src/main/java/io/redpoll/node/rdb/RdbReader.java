@@ -5,6 +5,7 @@ import io.redpoll.node.store.Hashes;
 import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.charset.StandardCharsets;
 
 /// Reads values in the format of RDB files and DUMP payloads, in every encoding that Redis has ever used for its core
@@ -17,6 +18,9 @@ public final class RdbReader implements AutoCloseable {
     /// If a string claims to be longer than this many times its compressed size, the claim is verified before memory is
     /// allocated for it.
     private static final int COMPRESSION_BELIEVED = 4;
+
+    /// A shorter string fits into the margin of the memory ceiling.
+    private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
     /// The longest text of a score in old files, which store its length in one byte.
     private static final int SCORE_BYTES_MAX = 255;
@@ -439,6 +443,9 @@ public final class RdbReader implements AutoCloseable {
         long from = pass(packed);
         if (length > packed * COMPRESSION_BELIEVED && length != Lzf.expandedLength(from, packed)) {
             throw new RdbException("a compressed string is damaged");
+        }
+        if (length > UNCHECKED_BYTES_MAX && MemoryCeiling.isAboveLimitWith(length)) {
+            throw new RdbException("a compressed string does not fit into the memory limit of the process");
         }
         var room = into.room((int) length);
         if (!Lzf.expand(from, packed, room.address(), length)) {

@@ -7,6 +7,7 @@ import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.store.LoadLimit;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Publication;
@@ -105,11 +106,37 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         }
         check(buffer.address(), buffer.size());
         throttle.await(2L * buffer.size()); // for the journal and for the data
+        LoadLimit.requireReplicaRoom(2L * buffer.size());
+        try {
+            appendAndApply(offset);
+        } catch (IllegalStateException e) {
+            if (data.keyspace().loadLimit().isExceeded()) {
+                removeFromFile(offset, e);
+            }
+            throw e;
+        }
+    }
+
+    /// Undoes the records from this position on, because the node could not start with them.
+    private void removeFromFile(long offset, IllegalStateException cause) {
+        buffer.clear();
+        try {
+            cutTo(offset);
+        } catch (IOException e) {
+            cause.addSuppressed(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void appendAndApply(long offset) {
         data.cuts().beginApplying();
+        data.keyspace().loadLimit().beginReplication();
         try {
             data.journal().appendFrames(offset, buffer.address(), buffer.size());
             apply(buffer.address(), buffer.size());
         } finally {
+            data.keyspace().loadLimit().endReplication();
             data.cuts().endApplying();
         }
         buffer.clear();

@@ -6,6 +6,7 @@ import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.recovery.ReceivedCommands;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.ReplicaFullException;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -44,6 +45,9 @@ final class FullSync implements Follower.Resynchronization {
             long memoryBytes,
             BooleanSupplier isCancelled)
             throws IOException {
+        if (MemoryCeiling.LIMIT_BYTES > 0 && memoryBytes > MemoryCeiling.LIMIT_BYTES) {
+            throw new ReplicaFullException();
+        }
         this.data = data;
         this.isCancelled = isCancelled;
         this.start = start;
@@ -53,6 +57,7 @@ final class FullSync implements Follower.Resynchronization {
         this.file =
                 data.recovery().hasRoomFor(memoryBytes) ? null : data.recovery().receivedCommands();
         this.fresh = data.recovery().newKeyspace();
+        fresh.loadLimit().beginReplication();
         this.applier = data.applier(fresh);
     }
 

@@ -9,6 +9,8 @@ import io.redpoll.node.dispatch.MasterStreamApplier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.LoadLimit;
+import io.redpoll.node.store.ReplicaFullException;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.SnapshotTransfer;
@@ -180,6 +182,7 @@ final class PsyncLink implements MasterLink {
         closeConnection();
         connection = null;
         buffer.clear();
+        client.begin(0); // frees an open transaction
         if (link == Follower.Link.CONNECTED) {
             downSinceNs = data.time().nowNs();
         }
@@ -305,17 +308,19 @@ final class PsyncLink implements MasterLink {
     private boolean replaceAll(Path path, Keyspace fresh, RedisPosition next) throws IOException, InterruptedException {
         boolean[] isFull = {false};
         List<byte[]> libraries;
+        fresh.loadLimit().beginReplication();
         try {
             libraries = data.recovery().loadReceived(path, fresh, () -> {
                 // An empty file must reach the check for a master that has lost its data.
                 isFull[0] = !data.recovery().hasRoomFor(0) && hasKeys(fresh);
                 return stopped || isFull[0];
             });
-        } catch (IOException e) {
-            if (!isFull[0]) {
+        } catch (IOException | ReplicaFullException e) {
+            if (!isFull[0] && !fresh.loadLimit().isExceeded()) {
                 throw e;
             }
             fresh.deleteAll();
+            fresh.loadLimit().beginReplication();
             return new DataReplacement(data, fresh, newEpoch())
                     .runAfterDeletion(() -> data.recovery().loadReceived(path, fresh, () -> false), () -> stopped);
         }
@@ -395,13 +400,30 @@ final class PsyncLink implements MasterLink {
             throttle.await(read);
             buffer.add(part, read);
             long openBefore = client.openBytes();
-            long done = client.run(buffer.address(), buffer.size(), () -> stopped);
+            long done = applyBuffer();
             buffer.drop((int) done);
             data.keyspace().afterReplicatedWrite();
             position = position.after(openBefore + done - client.openBytes(), client.database());
             if (client.takeAcknowledgementWanted()) {
                 sendAcknowledgement(open);
             }
+        }
+    }
+
+    /// Runs the complete commands, and returns their size.
+    private long applyBuffer() throws InterruptedException {
+        LoadLimit.requireReplicaRoom(0); // an open transaction grows without a write
+        var limit = data.keyspace().loadLimit();
+        limit.beginReplication();
+        try {
+            long done = client.run(buffer.address(), buffer.size(), () -> stopped);
+            if (limit.isExceeded()) {
+                data.recovery().writeIsMissing();
+                throw new ReplicaFullException();
+            }
+            return done;
+        } finally {
+            limit.endReplication();
         }
     }
 

@@ -3,6 +3,7 @@ package io.redpoll.node.replication;
 import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.store.LoadLimit;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.ByteBuffer;
@@ -41,6 +42,9 @@ final class ReassemblyBuffer implements AutoCloseable {
         if (length > BYTES_MAX - size) {
             throw new IllegalStateException(
                     "a record or command of more than %d bytes, the largest possible".formatted(BYTES_MAX));
+        }
+        if (size > KEPT_BYTES) {
+            LoadLimit.requireReplicaRoom(size); // it is copied when the buffer grows, and when it is applied
         }
         if (length > buffer.capacity() - size) {
             buffer.capacity((int) Math.min(BYTES_MAX, Math.max(2L * buffer.capacity(), (long) size + length)));

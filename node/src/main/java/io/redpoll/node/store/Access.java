@@ -244,10 +244,12 @@ public final class Access {
     /// that cannot be refused: their master may have had more time to free those values.
     public void awaitRoom(long bytes) {
         keyspace.reclaimer().awaitRoom(bytes);
-        requireLoadRoom(bytes);
+        if (changes() == 0) {
+            requireLoadRoom(bytes);
+        }
     }
 
-    /// Throws if this many more bytes would take the load at the start above its [LoadLimit].
+    /// Throws if this many more bytes would take a load or a replica above its [LoadLimit].
     public void requireLoadRoom(long bytes) {
         keyspace.loadLimit().require(bytes);
     }

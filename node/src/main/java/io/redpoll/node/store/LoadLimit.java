@@ -4,9 +4,11 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Logger;
 
-/// Keeps the load at the start within the memory limit of a container.
+/// Keeps the load at the start, and the data that a master sends, within the memory limit of a container.
 ///
 /// The files may have been written with higher limits for compact encodings, and need many times the memory with
 /// the current ones. So if the data does not fit, it is loaded again without these limits.
@@ -15,6 +17,13 @@ public final class LoadLimit {
 
     /// This much data is never refused, because a running node accepts it.
     private static final long ACCEPTED_BYTES = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
+
+    /// How far a master may take its replica above the ceiling: more than clients can, and less than the load at
+    /// the start, so that the replica can start again.
+    private static final long REPLICA_EXCESS_BYTES_MAX = 16 << 20;
+
+    /// How long a replica waits for clients to be closed and for buffers to be written.
+    private static final int REPLICA_WAIT_MS_MAX = 1_000;
 
     /// Loads all files into the empty keyspace.
     @FunctionalInterface
@@ -26,6 +35,7 @@ public final class LoadLimit {
     private final KeyspaceConfig config;
     private volatile boolean isLoading;
     private volatile boolean isExceeded;
+    private volatile boolean isReplicating;
 
     LoadLimit(Keyspace keyspace, KeyspaceConfig config) {
         this.keyspace = keyspace;
@@ -69,8 +79,46 @@ public final class LoadLimit {
         }
     }
 
+    /// Until [#endReplication()], a write that does not fit fails, and so do all writes after it.
+    public void beginReplication() {
+        isExceeded = false;
+        isReplicating = MemoryCeiling.LIMIT_BYTES > 0;
+    }
+
+    public void endReplication() {
+        isReplicating = false;
+    }
+
+    /// Whether a write was refused since [#beginReplication()].
+    public boolean isExceeded() {
+        return isExceeded;
+    }
+
+    /// Called before a replica fills a buffer with the data of its master.
+    ///
+    /// @throws ReplicaFullException if this many more bytes do not fit soon
+    public static void requireReplicaRoom(long bytes) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 && !awaitReplicaRoom(bytes)) {
+            throw new ReplicaFullException();
+        }
+    }
+
+    private static boolean awaitReplicaRoom(long bytes) {
+        for (int waitedMs = 0; !MemoryCeiling.PROCESS.hasRoom(bytes - REPLICA_EXCESS_BYTES_MAX); waitedMs++) {
+            if (waitedMs == REPLICA_WAIT_MS_MAX || bytes > MemoryCeiling.LIMIT_BYTES) {
+                return false;
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+        return true;
+    }
+
     /// Stops a running load if this many more bytes do not fit. From any thread, while the data is consistent.
     void require(long bytes) {
+        if (isReplicating && (isExceeded || !awaitReplicaRoom(bytes))) {
+            isExceeded = true;
+            throw new ReplicaFullException();
+        }
         if (!isLoading || keyspace.usedMemory() + bytes <= ACCEPTED_BYTES) {
             return;
         }

@@ -3,6 +3,7 @@ package io.redpoll.node.replication;
 import static io.redpoll.node.replication.FakeLeader.command;
 import static io.redpoll.node.replication.FakeLeader.frame;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.redpoll.node.Node;
@@ -174,5 +175,33 @@ class HostileMasterTest {
             Await.until("the node ends", () -> node.awaitEnd(0));
         }
         assertRestarts();
+    }
+
+    @Test
+    void dataThatDoesNotFitEndsOnlyTheLink() throws Exception {
+        var huge = command("SETRANGE", "huge", "400000000", "x");
+        try (var master = new FakeLeader();
+                var redis = new FakeRedis();
+                var node = NodeProcess.limitedTo(256, directory, "--appendonly", "yes");
+                var client = new RespClient(node.port)) {
+            follow(master, client).frames(START, frame(huge), false);
+            var stream = master.next();
+            assertEquals(START, client.info("master_repl_offset"));
+            assertEquals("[$v, $nil]", client.ask("MGET k huge"));
+
+            stream.welcome();
+            stream.snapshot(huge, false, true);
+            Await.until("both are refused", () -> node.log().split("does not fit", -1).length > 2);
+
+            client.ask("REPLICAOF 127.0.0.1 " + redis.port());
+            var link = redis.nextLink().sendEmptyFile();
+            var writes = new StringBuilder();
+            for (int i = 0; i < 800; i++) {
+                writes.append(command("SETRANGE", "k" + i, "500000", "x"));
+            }
+            link.send(writes.toString());
+            assertEquals("?", redis.nextLink().id());
+            assertTrue(node.peakMib() < 256, node.log());
+        }
     }
 }

@@ -68,6 +68,11 @@ public final class MemoryCeiling {
         return !PROCESS.hasRoom(PROCESS.bytes / 16) && COMMITTED.socketBytes() > PROCESS.bytes / 32;
     }
 
+    /// Whether this much more memory would take the process above [#LIMIT_BYTES].
+    public static boolean isAboveLimitWith(long moreBytes) {
+        return LIMIT_BYTES > 0 && !PROCESS.hasRoom(moreBytes - (LIMIT_BYTES - PROCESS.bytes));
+    }
+
     /// The ceiling; 0 if there is none.
     public long bytes() {
         return bytes;
