@@ -263,6 +263,7 @@ public final class FunctionCommands implements Family {
     /// @throws CommandException if a text is not a library
     public Runnable replacement(List<byte[]> texts) {
         var libraries = texts.stream().map(text -> load(text, true)).toList();
+        Functions.requireDistinct(libraries);
         return () -> functions.replaceAll(libraries);
     }
 

@@ -112,6 +112,19 @@ public final class Functions {
     private void change(List<FunctionLibrary> added, Collection<String> removed, boolean mayReplace) {
         var libraries = new LinkedHashMap<>(loaded.libraries);
         libraries.keySet().removeAll(List.copyOf(removed));
+        loaded = combine(libraries, added, mayReplace);
+        updateAccount();
+    }
+
+    /// Checks that [#replaceAll(List)] will accept these libraries.
+    ///
+    /// @throws CommandException if two libraries or two functions have the same name
+    static void requireDistinct(List<FunctionLibrary> libraries) {
+        combine(new HashMap<>(), libraries, false);
+    }
+
+    private static Loaded combine(
+            Map<String, FunctionLibrary> libraries, List<FunctionLibrary> added, boolean mayReplace) {
         for (var library : added) {
             if (libraries.put(library.name(), library) != null && !mayReplace) {
                 throw CommandException.error("Library " + library.name() + " already exists");
@@ -125,8 +138,7 @@ public final class Functions {
                 }
             }
         }
-        loaded = new Loaded(libraries, byFunction);
-        updateAccount();
+        return new Loaded(libraries, byFunction);
     }
 
     public synchronized void clear() {

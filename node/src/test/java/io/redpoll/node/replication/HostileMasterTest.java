@@ -102,8 +102,14 @@ class HostileMasterTest {
         assertRestarts();
     }
 
-    @Test
-    void invalidSnapshotAfterDeletionRestoresTheData() throws Exception {
+    static List<String> badSnapshots() {
+        var library = command("FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function() end)");
+        return List.of(command("UNKNOWN"), library + library);
+    }
+
+    @ParameterizedTest
+    @MethodSource("badSnapshots")
+    void invalidSnapshotAfterDeletionRestoresTheData(String commands) throws Exception {
         try (var master = new FakeLeader();
                 var node = start();
                 var client = new RespClient(node.port())) {
@@ -111,7 +117,7 @@ class HostileMasterTest {
             client.ask("REPLICAOF 127.0.0.1 " + master.port);
             var stream = master.next();
             send(stream, Welcome.newBuilder().setFull(true).setMemoryBytes(1L << 40));
-            stream.snapshot(command("SET", "new", "v") + command("UNKNOWN"), false, true);
+            stream.snapshot(command("SET", "new", "v") + commands, false, true);
             master.next();
             assertEquals("[$v, $nil]", client.ask("MGET k new"));
         }
