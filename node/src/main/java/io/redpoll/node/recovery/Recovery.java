@@ -106,7 +106,7 @@ public final class Recovery implements AutoCloseable {
 
     /// Loads the append-only file if `appendonly` is on, and continues to write it; otherwise loads the RDB file.
     ///
-    /// @param afterCommand gets the keyspace after each replayed command, also of a rollback; no slot is locked then
+    /// @param afterCommand gets the keyspace after each replayed command, also of a rollback; no slot is locked
     /// @return what was found in the append-only file; null if `appendonly` is off
     /// @throws IOException if the files cannot be used as they are; the message says what to do
     public @Nullable AofLoadResult start(Consumer<Keyspace> afterCommand) throws IOException {

@@ -109,7 +109,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// Defragments in the calling thread if the process has less memory left than is wasted. For the replay of a
-    /// file, which frees and allocates faster than a background thread could follow. Called by any thread that holds
+    /// file, which frees and allocates faster than a background thread could follow. The caller holds
     /// no slot lock.
     ///
     /// @param loaded the keyspace that the replay fills
