@@ -299,9 +299,17 @@ public final class BaseLibrary {
 
     private static void compile(HostCall call, LuaString source, LuaString name) {
         var run = call.run();
-        run.charge(LuaCode.bytesToCompile(source));
+        long expectedBytes = LuaCode.bytesToCompile(source);
+        run.charge(expectedBytes);
+        LuaCode.MemoryCheck check = (bytes, newBytes) -> {
+            if (bytes > expectedBytes) {
+                run.hold(bytes - newBytes);
+                run.charge(newBytes);
+                run.hold(newBytes - bytes);
+            }
+        };
         try {
-            call.push(run.load(LuaCode.compile(source, name, run.hostCalls)));
+            call.push(run.load(LuaCode.compile(source, name, run.hostCalls, check)));
         } catch (LuaSyntaxError error) {
             call.push(null);
             call.push(error.text());

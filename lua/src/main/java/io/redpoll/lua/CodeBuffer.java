@@ -58,6 +58,7 @@ final class CodeBuffer {
         patchList(pendingJumps, pc, Op.NO_REGISTER, pc);
         pendingJumps = NO_JUMP;
         if (pc == code.length) {
+            lexer.charge(4L * Integer.BYTES * pc); // three arrays double, and one exists twice meanwhile
             code = Arrays.copyOf(code, pc * 2);
             lines = Arrays.copyOf(lines, pc * 2);
             lasts = Arrays.copyOf(lasts, pc * 2);

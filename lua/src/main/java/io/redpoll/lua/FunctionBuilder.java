@@ -80,11 +80,13 @@ final class FunctionBuilder {
         this.source = source;
         this.lineDefined = lineDefined;
         this.code = new CodeBuffer(lexer);
+        lexer.charge(Prototype.OBJECT_BYTES);
     }
 
     Prototype finish() throws LuaSyntaxError {
         removeLocals(0);
         returns(0, 0);
+        lexer.charge(Integer.BYTES * (2L * code.count() + upvalueNames.size()));
         var spans = new Prototype.Local[locals.size()];
         for (int i = 0; i < spans.length; i++) {
             var local = locals.get(i);
@@ -120,6 +122,7 @@ final class FunctionBuilder {
         while (active.size() > activeCount + number) {
             active.removeLast();
         }
+        lexer.charge(Lexer.ENTRY_BYTES);
         var local = new Variable(name);
         locals.add(local);
         active.add(local);
@@ -178,6 +181,7 @@ final class FunctionBuilder {
             known = around.find(name, result, false)
                     ? capture(name, new Capture(result.kind == Kind.LOCAL, result.info))
                     : GLOBAL;
+            lexer.charge(Lexer.ENTRY_BYTES / 2);
             outerNames.put(name, known);
         }
         if (known == GLOBAL) {
@@ -203,7 +207,6 @@ final class FunctionBuilder {
             return known;
         }
         checkLimit(captures.size() + 1, UPVALUES_MAX, "upvalues");
-        lexer.countUpvalue();
         captures.add(capture);
         upvalueNames.add(name);
         return captures.size() - 1;
@@ -288,6 +291,7 @@ final class FunctionBuilder {
         if (constants.size() > Op.BX_MAX) {
             throw lexer.errorOfAll("constant table overflow");
         }
+        lexer.charge(Lexer.ENTRY_BYTES);
         constants.add(value);
         constantIndex.put(key, constants.size() - 1);
         return constants.size() - 1;

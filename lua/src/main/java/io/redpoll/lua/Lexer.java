@@ -10,14 +10,13 @@ final class Lexer {
     private static final int NONE = 0;
     private static final int BYTES_BETWEEN_CHECKS = 64 << 10;
 
-    /// How many more upvalues than bytes a text may have.
-    private static final int EXTRA_UPVALUES_MAX = 4000;
+    /// The heap memory of a string, constant or variable, with its entries in the compiler's lists and maps.
+    static final int ENTRY_BYTES = 80;
 
     private final byte[] source;
     private final String chunk;
-    private final Runnable check;
+    private final LuaCode.MemoryCheck check;
     private int at;
-    private int nextCheckAt;
     /// The next character; END after the last one.
     private int current;
 
@@ -34,15 +33,16 @@ final class Lexer {
     LuaString string = LuaString.EMPTY;
     double number;
 
-    /// The upvalues of all functions so far.
-    private int upvalueCount;
+    /// The compiler's memory so far, and the amount that the last check has allowed.
+    private long usedBytes;
+
+    private long checkedBytes;
 
     private int aheadToken = NONE;
     private LuaString aheadString = LuaString.EMPTY;
     private double aheadNumber;
 
-    /// @param check see [LuaCode#compile(LuaString, String, Runnable)]
-    Lexer(LuaString source, LuaString name, Runnable check) {
+    Lexer(LuaString source, LuaString name, LuaCode.MemoryCheck check) {
         this.check = check;
         this.source = source.bytes();
         this.chunk = DebugInfo.shortSource(name, DebugInfo.LONG_SOURCE_CHARACTERS_MAX);
@@ -51,10 +51,6 @@ final class Lexer {
 
     /// Takes the next token as the current one.
     void next() throws LuaSyntaxError {
-        if (at >= nextCheckAt) {
-            nextCheckAt = at + BYTES_BETWEEN_CHECKS;
-            check.run();
-        }
         lastLine = line;
         if (aheadToken != NONE) {
             token = aheadToken;
@@ -78,11 +74,13 @@ final class Lexer {
         return aheadToken;
     }
 
-    /// Keeps the code within [LuaCode#bytesToCompile]: a single name can add an upvalue to each enclosing
-    /// function.
-    void countUpvalue() throws LuaSyntaxError {
-        if (++upvalueCount > EXTRA_UPVALUES_MAX + source.length) {
-            throw errorOfAll("chunk has too many upvalues");
+    /// Counts memory that any part of the compiler is about to allocate.
+    void charge(long bytes) {
+        usedBytes += bytes;
+        if (usedBytes > checkedBytes) {
+            long wanted = usedBytes + Math.min(usedBytes, BYTES_BETWEEN_CHECKS);
+            check.grows(wanted, wanted - checkedBytes);
+            checkedBytes = wanted;
         }
     }
 
@@ -391,6 +389,10 @@ final class Lexer {
     private LuaString interned(byte[] bytes, int from, int to) {
         var value = LuaString.copyOf(bytes, from, to);
         var known = strings.putIfAbsent(value, value);
-        return known == null ? value : known;
+        if (known != null) {
+            return known;
+        }
+        charge((long) ENTRY_BYTES + value.length());
+        return value;
     }
 }

@@ -2,6 +2,14 @@ package io.redpoll.lua;
 
 /// A compiled Lua program. Immutable, so that runs on any number of threads can share it.
 public final class LuaCode {
+    /// Called at the start of a compilation, and before its memory grows. May throw to end it.
+    @FunctionalInterface
+    public interface MemoryCheck {
+        /// @param bytes the memory that the compiler will have, without the copies of the current token
+        /// @param newBytes the part of it that is not allocated yet
+        void grows(long bytes, long newBytes);
+    }
+
     final Prototype main;
 
     private LuaCode(Prototype main) {
@@ -12,22 +20,20 @@ public final class LuaCode {
     ///
     /// @param name of the chunk, such as `@user_script`, which messages show as `user_script`
     public static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {
-        return compile(source, LuaString.of(name), 0);
+        return compile(source, name, (_, _) -> {});
     }
 
-    /// Compiles a text, and lets the caller interrupt that.
-    ///
-    /// @param check runs at the start and after each 64 KB of the text; it may throw to end the compilation
-    public static LuaCode compile(LuaString source, String name, Runnable check) throws LuaSyntaxError {
-        return new LuaCode(new Parser(source, LuaString.of(name), 0, check).chunk());
+    /// Compiles a text, and lets the caller limit the memory for that.
+    public static LuaCode compile(LuaString source, String name, MemoryCheck check) throws LuaSyntaxError {
+        return compile(source, LuaString.of(name), 0, check);
     }
 
     /// @param level the nesting depth at which parsing starts; it counts towards the limit on syntax levels
-    static LuaCode compile(LuaString source, LuaString name, int level) throws LuaSyntaxError {
-        return new LuaCode(new Parser(source, name, level, () -> {}).chunk());
+    static LuaCode compile(LuaString source, LuaString name, int level, MemoryCheck check) throws LuaSyntaxError {
+        return new LuaCode(new Parser(source, name, level, check).chunk());
     }
 
-    /// An upper estimate of the heap that compiling a text takes.
+    /// The heap to set aside for compiling a text. Only unusual code needs more, which a [MemoryCheck] is told.
     public static long bytesToCompile(LuaString source) {
         return 512 + 32L * source.length();
     }

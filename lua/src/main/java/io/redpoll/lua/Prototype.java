@@ -21,6 +21,9 @@ final class Prototype {
     final Local[] locals;
     final LuaString[] upvalueNames;
 
+    /// The approximate memory of a function without instructions.
+    static final int OBJECT_BYTES = 200;
+
     /// Number of calls and loop iterations after which a function is compiled.
     private static final int HOT = 2_000;
     /// The most instructions in a function that can be compiled.
@@ -66,7 +69,7 @@ final class Prototype {
 
     /// The approximate size of the function in bytes, without the values of its constants.
     long bytes() {
-        return 200L + 8L * code.length + 24L * constants.length + 40L * locals.length + 16L * upvalueNames.length;
+        return OBJECT_BYTES + 8L * code.length + 24L * constants.length + 40L * locals.length + 16L * upvalueNames.length;
     }
 
     /// The name of the n-th local variable that is in scope at an instruction, counted from 1; null if there are fewer.

@@ -238,11 +238,24 @@ final class LuaBoundsTest {
 
     @Test
     void nestedFunctionsCannotMultiplyTheSizeOfTheCode() {
-        assertEquals("nil text:1: chunk has too many upvalues", Scripts.eval("""
+        assertOutOfMemory("""
                 local names = 'a'
                 for i = 1, 59 do names = names .. ',a' .. i end
                 local nested = ('function a()'):rep(150) .. 'return ' .. names .. (' end '):rep(150)
-                return loadstring('local ' .. names .. ' ' .. nested:rep(10), '=text')"""));
+                return loadstring('local ' .. names .. ' ' .. nested:rep(6), '=text')""");
+    }
+
+    @Test
+    void namesThatEachEnclosingFunctionCachesCountAsMemory() {
+        assertOutOfMemory("""
+                local names = 'a'
+                for i = 1, 500 do names = names .. ',a' .. i end
+                loadstring(('function a()'):rep(150) .. 'return {' .. names .. '}' .. (' end'):rep(150))""");
+    }
+
+    @Test
+    void denseCodeCountsAsMemory() {
+        assertOutOfMemory("loadstring('return a' .. ('<a'):rep(14000))");
     }
 
     @Test

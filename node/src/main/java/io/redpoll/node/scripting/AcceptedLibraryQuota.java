@@ -30,9 +30,10 @@ final class AcceptedLibraryQuota implements MemoryQuota {
     /// @throws CommandException if the heap is full
     static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {
         var quota = new AcceptedLibraryQuota();
+        long tokenBytes = COPIES_OF_A_TOKEN * source.length();
         try {
-            return LuaCode.compile(source, name, () -> {
-                if (!quota.tryResize(LuaCode.bytesToCompile(source), COPIES_OF_A_TOKEN * source.length())) {
+            return LuaCode.compile(source, name, (bytes, newBytes) -> {
+                if (!quota.tryResize(bytes + tokenBytes, newBytes + tokenBytes)) {
                     throw CommandException.NEEDS_TOO_MUCH;
                 }
             });

@@ -25,14 +25,22 @@ final class ScriptQuota implements MemoryQuota {
             return AcceptedLibraryQuota.compile(source, name);
         }
         var quota = new ScriptQuota();
-        long bytes = LuaCode.bytesToCompile(source);
-        if (bytes > FREE_BYTES && !quota.tryResize(bytes, bytes)) {
-            throw CommandException.NEEDS_TOO_MUCH;
-        }
+        long expectedBytes = LuaCode.bytesToCompile(source);
+        quota.require(expectedBytes, expectedBytes);
         try {
-            return LuaCode.compile(source, name);
+            return LuaCode.compile(source, name, (bytes, newBytes) -> {
+                if (bytes > expectedBytes) {
+                    quota.require(bytes, newBytes);
+                }
+            });
         } finally {
             quota.end();
+        }
+    }
+
+    private void require(long bytes, long newBytes) {
+        if (bytes > FREE_BYTES && !tryResize(bytes, newBytes)) {
+            throw CommandException.NEEDS_TOO_MUCH;
         }
     }
 

@@ -10,6 +10,8 @@ import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -141,5 +143,14 @@ class SmallHeapScriptsTest {
                 end
                 wide(149, nest)
                 return depth"""));
+    }
+
+    @Test
+    void compilerCannotFillTheHeap() throws IOException {
+        var names = IntStream.range(0, 10_000).mapToObj(i -> "a" + i).collect(Collectors.joining(","));
+
+        var reply = eval("function f() ".repeat(190) + "return {" + names + "}" + " end".repeat(190));
+
+        assertTrue(reply.startsWith("-OOM"), reply);
     }
 }
