@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the event loop of its connection. Other threads may read the values that CLIENT LIST shows, which may be
 /// slightly out of date. For everything else they must go through [#connection()].
 public final class Session {
+    private static final int NO_COMMAND = -1;
+
     /// Which replies the client gets, as set by CLIENT REPLY.
     public enum Replies {
         ON,
@@ -61,8 +63,8 @@ public final class Session {
     private boolean isReplyRefused;
     private int outputRefusals;
 
-    /// Offset in the reply buffer at which the reply of the current command begins.
-    private int replyStart = Integer.MAX_VALUE;
+    /// Offset in the reply buffer at which the reply of the current command begins, or [#NO_COMMAND].
+    private int replyStart = NO_COMMAND;
 
     private boolean remembersReads;
     private volatile boolean monitor;
@@ -125,7 +127,7 @@ public final class Session {
         boolean isLost = isReplyRefused;
         mayEndReply = false;
         isReplyRefused = false;
-        replyStart = Integer.MAX_VALUE;
+        replyStart = NO_COMMAND;
         if (isLost) {
             reply.truncate(mark);
         }
@@ -152,8 +154,10 @@ public final class Session {
             }
             isReplyRefused = true;
         }
-        if (isReplyRefused) { // the command continues, and what it replies is dropped
-            reply.truncate(Math.min(reply.size(), replyStart));
+        if (isReplyRefused) {
+            // The command continues, and its reply is dropped. Errors and invalidations are written between commands:
+            // then all output is dropped, because the connection is being closed.
+            reply.truncate(Math.clamp(replyStart, 0, reply.size()));
         }
     }
 
@@ -188,7 +192,7 @@ public final class Session {
 
     private boolean takesReply(long bytes) {
         if (bytes > BufferTooLongException.BYTES_MAX) {
-            return mayEndReply; // the writer refuses it
+            return mayEndReply || replyStart == NO_COMMAND; // the writer refuses it
         }
         var receiving = ofCaller();
         boolean takes = receiving.connection.takesReply(bytes);

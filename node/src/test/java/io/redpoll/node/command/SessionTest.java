@@ -30,13 +30,7 @@ class SessionTest {
     @Test
     void aReplyThatTheClientCannotGetTakesNoMemory() {
         var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-        var refusing = new DiscardingConnection("here") {
-            @Override
-            public boolean takesReply(long bytes) {
-                return bytes < 5L * ELEMENT.length;
-            }
-        };
-        var session = new Session(1, refusing, reply, 0);
+        var session = limitedSession(reply);
         reply.ok();
         session.beginReply(false, reply.size());
         int mark = reply.size();
@@ -48,6 +42,33 @@ class SessionTest {
         assertTrue(session.endReply(mark));
         assertTrue(session.isClosing());
         assertEquals(5, reply.size());
+        reply.clear();
+    }
+
+    private static Session limitedSession(RespWriter reply) {
+        var refusing = new DiscardingConnection("here") {
+            @Override
+            public boolean takesReply(long bytes) {
+                return bytes < 5L * ELEMENT.length;
+            }
+        };
+        return new Session(1, refusing, reply, 0);
+    }
+
+    /// For example, the errors of the scripts in a transaction, or invalidations that many clients redirect here.
+    @Test
+    void outputBetweenCommandsIsLimited() {
+        var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+        var session = limitedSession(reply);
+
+        for (int i = 0; i < 100; i++) {
+            session.beginReply(true, reply.size());
+            session.endReply(reply.size());
+            reply.error(ELEMENT);
+        }
+
+        assertTrue(reply.capacity() <= 10 * ELEMENT.length, () -> reply.capacity() + " bytes");
+        assertTrue(session.isClosing());
         reply.clear();
     }
 
