@@ -111,6 +111,7 @@ final class Operations {
     /// The result of an arithmetic operation on two values that are not both numbers; -a for UNM.
     static @Nullable Object arithmetic(
             LuaRun run, int operation, @Nullable Object a, @Nullable Object b, int registerA, int registerB) {
+        run.checkpoint(); // a long string takes long to convert
         var x = LuaNumbers.asNumber(a);
         var y = x == null ? null : LuaNumbers.asNumber(b);
         if (x != null && y != null) {

@@ -137,6 +137,7 @@ final class LibraryLoader {
         Future<?> end = timer == null ? stopLater(run) : timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
         try {
             run.call(run.load(code));
+            run.checkpoint(); // code without loops and calls has none, but can take minutes at each restart
         } catch (LuaError error) {
             throw CommandException.ofLatin("ERR Error registering functions: " + ScriptEngine.message(error));
         } catch (LuaStopped stopped) {

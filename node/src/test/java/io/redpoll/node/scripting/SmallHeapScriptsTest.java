@@ -153,4 +153,13 @@ class SmallHeapScriptsTest {
 
         assertTrue(reply.startsWith("-OOM"), reply);
     }
+
+    @Test
+    void slowLibraryWithoutLoopsOrCallsTimesOut() throws IOException {
+        var text = library("slow", "local s = '1' for i = 1, 21 do s = s .. s end", "") + " s = s" + "+s".repeat(2000);
+
+        var reply = client.ask("FUNCTION LOAD \"" + text.replace("\n", "\\n") + "\"");
+
+        assertTrue(reply.endsWith("FUNCTION LOAD timeout"), reply);
+    }
 }
