@@ -69,7 +69,11 @@ final class Prototype {
 
     /// The approximate size of the function in bytes, without the values of its constants.
     long bytes() {
-        return OBJECT_BYTES + 8L * code.length + 24L * constants.length + 40L * locals.length + 16L * upvalueNames.length;
+        return OBJECT_BYTES
+                + 8L * code.length
+                + 24L * constants.length
+                + 40L * locals.length
+                + 16L * upvalueNames.length;
     }
 
     /// The name of the n-th local variable that is in scope at an instruction, counted from 1; null if there are fewer.

@@ -2,8 +2,8 @@ package io.redpoll.proto.process;
 
 /// Checks the real use of the heap before a script or a large command takes more. Safe for any thread.
 ///
-/// A script is charged for the values that it can reach. It can keep more alive, for instance in the Java variables
-/// of 200 nested metamethods. Only the garbage collector finds these.
+/// A script is charged for the values that it can reach. It can keep more alive, for instance in the Java
+/// variables of 200 nested metamethods. Only the garbage collector finds these.
 public final class MeasuredHeap {
     private static final Runtime RUNTIME = Runtime.getRuntime();
     private static final long HEAP_BYTES = RUNTIME.maxMemory();
