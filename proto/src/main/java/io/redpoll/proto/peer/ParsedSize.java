@@ -3,6 +3,7 @@ package io.redpoll.proto.peer;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
@@ -12,6 +13,15 @@ public final class ParsedSize {
     private static final int UNKNOWN_FIELD_BYTES = 512;
 
     private ParsedSize() {}
+
+    /// The size of a message that is already parsed; [Integer#MAX_VALUE] if a peer would refuse it as malformed.
+    public static long of(Message message) {
+        try {
+            return of(message.getDescriptorForType(), message.toByteString().newCodedInput());
+        } catch (IOException malformed) {
+            return Integer.MAX_VALUE;
+        }
+    }
 
     /// The size without the encoded message, into which fields of type `bytes` point.
     ///
@@ -27,7 +37,7 @@ public final class ParsedSize {
             var field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             if (field == null || field.getLiteType().getWireType() != wireType) {
                 long length = skip(in, tag);
-                bytes += UNKNOWN_FIELD_BYTES + (field != null && field.isPackable() ? 2 * length * Long.BYTES : 0);
+                bytes += UNKNOWN_FIELD_BYTES + (field != null && field.isPackable() ? 2 * length * Long.BYTES : length);
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
                 int outerLimit = in.pushLimit(in.readRawVarint32());
                 bytes += of(field.getMessageType(), in);
