@@ -25,8 +25,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +48,7 @@ public final class ControlLink implements AutoCloseable {
     private static final long RETRY_MS = 200;
     private static final long ANSWER_SECONDS = 10;
     private static final long TAKE_SECONDS = 2;
+    private static final int REASON_LENGTH_MAX = 2 << 10;
     private static final long SUCCESSION_SECONDS_MAX = 30;
     private static final long PROPOSE_NS_MAX = TimeUnit.SECONDS.toNanos(30);
     private static final long PROPOSE_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -60,6 +59,8 @@ public final class ControlLink implements AutoCloseable {
     private final MapFile file;
     private final SentinelHostNames names;
     private final ScheduledExecutorService executor;
+    private final PendingMap nextMap;
+    private final PendingMap joinedMap;
     private final List<Consumer<SlotMap>> listeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean isAnnouncementQueued = new AtomicBoolean();
 
@@ -73,11 +74,6 @@ public final class ControlLink implements AutoCloseable {
     private volatile Predicate<ClusterUsers> canLoad = _ -> true;
     private ClusterUsers loadableUsers = ClusterUsers.getDefaultInstance();
     private String lastRefusal = "";
-
-    /// The task with the newest map whose caller has stopped waiting. No request is charged for that map any more.
-    private @Nullable Overdue overdue;
-
-    private record Overdue(long version, Future<?> task) {}
 
     /// @param self this node, as it announces itself
     /// @param sentinels the addresses from `cluster-sentinels`
@@ -101,6 +97,8 @@ public final class ControlLink implements AutoCloseable {
         this.file = new MapFile(directory);
         this.names = new SentinelHostNames(directory);
         this.executor = executor;
+        this.nextMap = new PendingMap(this::take, executor);
+        this.joinedMap = new PendingMap(this::takeJoined, executor);
     }
 
     /// Adds a listener to new maps.
@@ -320,21 +318,22 @@ public final class ControlLink implements AutoCloseable {
 
     /// Uses a map that did not come over this link. Returns when all listeners have been called.
     public void takeNow(ClusterMap map) {
-        runNow(map, () -> take(map));
+        offerAndWait(nextMap, map);
     }
 
     /// Uses the map of a cluster that this node has just joined. The map and the sentinels of a previous cluster are
     /// forgotten, even if that map has a higher version.
     void join(ClusterMap map) {
-        runNow(map, () -> {
-            if (!isMember()
-                    && (isOfAnotherCluster(map)
-                            || map.getVersion() <= state.slots().version())) {
-                streams.disconnect();
-                use(ClusterMap.getDefaultInstance());
-            }
-            take(map);
-        });
+        offerAndWait(joinedMap, map);
+    }
+
+    private void takeJoined(ClusterMap map) {
+        long ownVersion = state.slots().version();
+        if (!isMember() && (isOfAnotherCluster(map) || map.getVersion() <= ownVersion)) {
+            streams.disconnect();
+            use(ClusterMap.getDefaultInstance());
+        }
+        take(map);
     }
 
     /// Whether the sentinels in `cluster-sentinels` belong to a different cluster than the given map. If this node
@@ -352,33 +351,19 @@ public final class ControlLink implements AutoCloseable {
                 && map.getNodesList().stream().allMatch(node -> slots.node(node.getId()) == null);
     }
 
-    private synchronized void keepNewest(Overdue next) {
-        var former = overdue;
-        if (former != null && !former.task().isDone() && former.version() >= next.version()) {
-            next.task().cancel(false);
-            return;
-        }
-        if (former != null) {
-            former.task().cancel(false);
-        }
-        overdue = next;
-    }
-
-    private void runNow(ClusterMap map, Runnable task) {
-        var pending = new FutureTask<>(task, true);
+    private void offerAndWait(PendingMap pending, ClusterMap map) {
+        long version = map.getVersion(); // so that a waiting thread does not keep the map
         try {
-            executor.execute(pending);
-            pending.get(TAKE_SECONDS, TimeUnit.SECONDS);
+            pending.offer(map).get(TAKE_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException slow) {
-            keepNewest(new Overdue(map.getVersion(), pending));
             LOG.log(
                     Level.WARNING,
                     "Cluster map version {0} is still being applied after {1} s: this node uses version {2}"
                             + " until then. The disk or the processor is overloaded",
                     new Object[] {
-                        Long.toString(map.getVersion()),
+                        Long.toString(version),
                         Long.toString(TAKE_SECONDS),
                         Long.toString(state.slots().version())
                     });
@@ -387,7 +372,7 @@ public final class ControlLink implements AutoCloseable {
         } catch (ExecutionException e) {
             LOG.log(
                     Level.SEVERE,
-                    "Cannot apply cluster map version " + map.getVersion() + ": this node still uses version "
+                    "Cannot apply cluster map version " + version + ": this node still uses version "
                             + state.slots().version() + ". The node will apply the next version instead",
                     e.getCause());
         }
@@ -424,15 +409,18 @@ public final class ControlLink implements AutoCloseable {
                 answer,
                 stub -> stub.withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                         .propose(proposal, new Answer<>(answer)));
-        // When the client gets the reply, this node must already use the new map.
-        return answer.thenApplyAsync(
-                reply -> {
-                    if (reply.hasMap()) {
-                        take(reply.getMap());
-                    }
-                    return reply;
-                },
-                executor);
+        return answer.thenCompose(this::takeMapOf);
+    }
+
+    /// Uses the map of a reply. The result has this node's map instead, because many replies may wait at once.
+    CompletableFuture<ProposalReply> takeMapOf(ProposalReply reply) {
+        var reason = reply.getReason();
+        var outcome = ProposalReply.newBuilder()
+                .setAccepted(reply.getAccepted())
+                .setReason(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
+        boolean hasMap = reply.hasMap();
+        var taken = nextMap.offer(reply.getMap());
+        return taken.thenApplyAsync(_ -> (hasMap ? outcome.setMap(slots().map()) : outcome).build(), executor);
     }
 
     /// Like [#propose(Proposal)], but waits for the reply. Retries while the sentinels elect their leader or are slow,

@@ -32,6 +32,9 @@ public final class SlotOwnership {
     /// The timeout for another node's answer. It may have to propose several changes.
     private static final int ANSWER_SECONDS_MAX = 60;
 
+    /// A script may lock a slot for ever.
+    private static final long LOCK_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+
     private final ServingState state;
     private final ControlLink control;
     private final PeerChannels peers;
@@ -100,10 +103,7 @@ public final class SlotOwnership {
                             .setSlot(slot)
                             .setTargetId(target)
                             .build());
-            if (reply.hasMap()) {
-                control.takeNow(reply.getMap());
-            }
-            return reply;
+            return control.takeMapOf(reply).join();
         } catch (StatusRuntimeException unanswered) {
             return refusal("Cannot ask " + owner.getHost() + ":" + owner.getPort()
                     + " whether it still has keys in hash slot " + slot + ": " + PeerErrors.reason(unanswered));
@@ -127,12 +127,12 @@ public final class SlotOwnership {
         if (move == null || own == null || !slots.isMaster() || state.is(ServingState.FOLLOWER)) {
             return refusal("The owner of hash slot " + slot + " has changed, try again");
         }
-        if (!markIfEmpty(move)) {
+        var obstacle = markIfEmpty(move);
+        if (obstacle != null) {
             if (!wasMoving) {
                 propose(change(slot, Action.STABLE));
             }
-            return refusal("Can't assign hashslot " + slot
-                    + " to a different node while I still hold keys for this hash slot.");
+            return refusal("Can't assign hashslot " + slot + " to a different node while " + obstacle);
         }
         return propose(change(slot, Action.OWN)
                 .setTargetId(target)
@@ -140,16 +140,20 @@ public final class SlotOwnership {
                 .setMoveBegan(move.getBegan()));
     }
 
-    /// Whether a moving slot is empty. If so, it stays empty. Expired keys do not count, because they need not move.
-    private boolean markIfEmpty(SlotMove move) {
+    /// Makes an empty slot that is moving stay empty. Expired keys do not count, because they need not move.
+    ///
+    /// @return null on success, otherwise the reason of the failure
+    private @Nullable String markIfEmpty(SlotMove move) {
         int slot = move.getSlot();
-        keyspace.locks().lock(slot);
+        if (!keyspace.locks().tryLock(slot, LOCK_WAIT_NS_MAX)) {
+            return "a command locks it. Try again.";
+        }
         try {
             if ((keyspace.size(DATABASE, slot) > 0 && hasKeysLeft(slot)) || hasKeysInTransit.test(slot)) {
-                return false;
+                return "I still hold keys for this hash slot.";
             }
             state.noteEmptied(move);
-            return true;
+            return null;
         } finally {
             keyspace.locks().unlock(slot);
         }

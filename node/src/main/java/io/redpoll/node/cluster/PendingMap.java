@@ -1,0 +1,40 @@
+package io.redpoll.node.cluster;
+
+import io.redpoll.proto.rpc.ClusterMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Passes cluster maps to a thread. While the thread is busy, only the newest map waits. Safe for any thread.
+final class PendingMap {
+    private final Consumer<ClusterMap> consumer;
+    private final Executor executor;
+    private ClusterMap newest = ClusterMap.getDefaultInstance();
+
+    /// Null while no map waits.
+    private @Nullable CompletableFuture<?> task;
+
+    PendingMap(Consumer<ClusterMap> consumer, Executor executor) {
+        this.consumer = consumer;
+        this.executor = executor;
+    }
+
+    /// The result completes when the consumer has processed this map or a newer one.
+    synchronized CompletableFuture<?> offer(ClusterMap map) {
+        if (map.getVersion() >= newest.getVersion()) {
+            newest = map;
+        }
+        if (task == null) {
+            task = CompletableFuture.runAsync(() -> consumer.accept(remove()), executor);
+        }
+        return task;
+    }
+
+    private synchronized ClusterMap remove() {
+        var map = newest;
+        newest = ClusterMap.getDefaultInstance();
+        task = null;
+        return map;
+    }
+}
