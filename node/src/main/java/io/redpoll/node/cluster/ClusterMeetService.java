@@ -59,7 +59,11 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// How many connections this node opens at a time because peers ask it to join.
     private static final int INVITATIONS_MAX = 4;
 
+    /// How many calls may wait for a sentinel. It may never start, and the threads for calls of peers are limited.
+    private static final int WAITING_CALLS_MAX = 32;
+
     private final Semaphore invitations = new Semaphore(INVITATIONS_MAX);
+    private final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX, true);
     private final ServingState state;
     private final ControlLink control;
     private final SentinelHosting hosting;
@@ -218,48 +222,64 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     @Override
     public void admit(AdmitRequest request, StreamObserver<ProposalReply> replies) {
-        try {
+        answer(replies, () -> {
             control.located(request.getAskedHost());
             var begun = beginCluster();
-            replies.onNext(begun.getAccepted() ? propose(request.getNode()) : begun);
+            return begun.getAccepted() ? propose(request.getNode()) : begun;
+        });
+    }
+
+    @Override
+    public void begin(BeginRequest request, StreamObserver<BeginReply> replies) {
+        answer(replies, () -> {
+            control.located(request.getAskedHost());
+            hosting.startFirstIfNeeded();
+            return ownSentinel();
+        });
+    }
+
+    @Override
+    public void host(HostRequest request, StreamObserver<BeginReply> replies) {
+        answer(replies, () -> {
+            if (request.getOthersCount() > MapCheck.SENTINELS_MAX) {
+                throw new IOException("the request names too many sentinels");
+            }
+            control.located(request.getAskedHost());
+            hosting.start(request.getOthersList().stream()
+                    .map(other -> new HostAndPort(other.getHost(), other.getPort()))
+                    .toList());
+            return ownSentinel();
+        });
+    }
+
+    @FunctionalInterface
+    private interface WaitingCall<R> {
+        R run() throws IOException, InterruptedException;
+    }
+
+    private <R> void answer(StreamObserver<R> replies, WaitingCall<R> call) {
+        try {
+            if (!waitingCalls.tryAcquire(JOIN_SECONDS_MAX, TimeUnit.SECONDS)) {
+                throw new IOException("the node is still waiting for its sentinels, try again");
+            }
+            try {
+                replies.onNext(call.run());
+            } finally {
+                waitingCalls.release();
+            }
             replies.onCompleted();
         } catch (IOException | InterruptedException e) {
             replies.onError(failure(e));
         }
     }
 
-    @Override
-    public synchronized void begin(BeginRequest request, StreamObserver<BeginReply> replies) {
-        try {
-            control.located(request.getAskedHost());
-            hosting.startFirstIfNeeded();
-            replyWithSentinel(replies);
-        } catch (IOException | InterruptedException e) {
-            replies.onError(failure(e));
-        }
-    }
-
-    @Override
-    public void host(HostRequest request, StreamObserver<BeginReply> replies) {
-        try {
-            control.located(request.getAskedHost());
-            hosting.start(request.getOthersList().stream()
-                    .map(other -> new HostAndPort(other.getHost(), other.getPort()))
-                    .toList());
-            replyWithSentinel(replies);
-        } catch (IOException | InterruptedException e) {
-            replies.onError(failure(e));
-        }
-    }
-
-    /// Replies with the address of the sentinel in this node.
-    private void replyWithSentinel(StreamObserver<BeginReply> replies) {
+    /// The address of the sentinel in this node.
+    private BeginReply ownSentinel() {
         var sentinel = SentinelHosting.address(control.self());
-        replies.onNext(BeginReply.newBuilder()
+        return BeginReply.newBuilder()
                 .setHost(sentinel.host())
                 .setPort(sentinel.port())
-                .build());
-        replies.onCompleted();
+                .build();
     }
 
     private static StatusRuntimeException failure(Exception cause) {

@@ -7,7 +7,6 @@ import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.SlotRange;
-import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 
@@ -16,37 +15,40 @@ final class MapCheck {
     /// The heap of a connection to another node.
     private static final int NODE_BYTES = 16 << 10;
 
-    private static final int SENTINELS_MAX = 128;
+    static final int SENTINELS_MAX = 128;
+
+    /// CLUSTER NODES repeats the ID of a master for each moving slot.
+    private static final int MASTER_ID_LENGTH_MAX = 40;
 
     private MapCheck() {}
 
+    /// Returns the most heap that the map takes, in bytes.
+    ///
     /// @throws IllegalArgumentException with the reason if the map cannot be used
-    static void check(ClusterMap map) {
-        require(fits(map), "it is too large for the heap of this node");
+    static long check(ClusterMap map) {
+        long bytes = map.getSerializedSize() + ParsedSize.of(map);
+        boolean fits = bytes <= HeapBudget.PEERS.bytesMax() && hasFewEntries(map);
+        require(fits, "it is too large for the heap of this node");
         var ids = new HashSet<String>();
         for (var node : map.getNodesList()) {
             require(Ids.isValid(node.getId()) && ids.add(node.getId()), "the ID of a node is invalid");
+            require(ParsedSize.of(node) <= NODE_BYTES / 2, "the entry of a node is too large");
         }
         for (var shard : map.getShardsList()) {
             require(Ids.isValid(shard.getId()) && Ids.isValid(shard.getMaster()), "a shard is invalid");
+            require(shard.getMaster().length() <= MASTER_ID_LENGTH_MAX, "the ID of a master is too long");
             checkSlots(shard.getSlotsList());
             checkSlots(shard.getMovedAwayList());
         }
         map.getTransfersList().forEach(transfer -> checkSlots(transfer.getSlotsList()));
         map.getMovesList().forEach(move -> checkSlots(List.of(SlotRanges.range(move.getSlot(), move.getSlot()))));
+        return bytes;
     }
 
-    private static boolean fits(ClusterMap map) {
-        try {
-            long parsedBytes =
-                    ParsedSize.of(ClusterMap.getDescriptor(), map.toByteString().newCodedInput());
-            return map.getNodesCount() <= HeapBudget.COMMANDS.bytesMax() / NODE_BYTES
-                    && map.getSentinelsCount() <= SENTINELS_MAX
-                    && map.getMovesCount() <= HashSlot.COUNT
-                    && map.getSerializedSize() + parsedBytes <= HeapBudget.PEERS.bytesMax();
-        } catch (IOException malformed) {
-            return false;
-        }
+    private static boolean hasFewEntries(ClusterMap map) {
+        return map.getNodesCount() <= HeapBudget.COMMANDS.bytesMax() / NODE_BYTES
+                && map.getSentinelsCount() <= SENTINELS_MAX
+                && map.getMovesCount() <= HashSlot.COUNT;
     }
 
     private static void checkSlots(List<SlotRange> ranges) {

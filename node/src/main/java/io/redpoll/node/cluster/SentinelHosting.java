@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -41,6 +42,8 @@ public final class SentinelHosting implements AutoCloseable {
     private static final long CANDIDATE_ABSENCE_NS = TimeUnit.SECONDS.toNanos(20);
 
     private static final int ANSWER_MS_MAX = 1_000;
+    private static final long CHECK_MS = 1_000;
+    private static final int THREADS_MAX = 4;
 
     private final ControlLink control;
     private final Path directory;
@@ -50,6 +53,13 @@ public final class SentinelHosting implements AutoCloseable {
     private final MonotonicClock clock;
     private final ScheduledExecutorService executor;
     private final Map<String, Long> failingSinceNs = new HashMap<>();
+
+    /// One permit for each thread that starts or stops the sentinel. A start may wait for ever.
+    private final Semaphore threads = new Semaphore(THREADS_MAX);
+
+    /// Whether another call of [#mapChanged] is scheduled. Used only by the map's thread.
+    private boolean isCheckScheduled;
+
     private volatile @Nullable EmbeddedSentinel sentinel;
 
     /// The ids of the nodes that have to start a sentinel. Used only by the map's thread.
@@ -228,8 +238,7 @@ public final class SentinelHosting implements AutoCloseable {
             wasListed |= map.getSentinelsList().stream()
                     .anyMatch(entry -> address(entry).equals(address(control.self())));
         } else if (wasListed) {
-            wasListed = false;
-            Thread.ofVirtual().name("embedded sentinel").start(this::end);
+            wasListed = !tryStartThread(this::end);
         }
         // New sentinels send a map before they have added themselves to it. A node cannot join a group that it does not
         // know, and would start a second one.
@@ -248,7 +257,6 @@ public final class SentinelHosting implements AutoCloseable {
         candidates = next.stream().map(NodeEntry::getId).toList();
         boolean isTurn = next.stream().anyMatch(node -> node.getId().equals(slots.self()));
         if (isTurn && !isJoining) {
-            isJoining = true;
             // If the nodes of all sentinels have left the cluster, those sentinels are still the only ones that know
             // the group.
             var group = present.isEmpty() ? map.getSentinelsList() : present;
@@ -262,8 +270,22 @@ public final class SentinelHosting implements AutoCloseable {
                     .filter(entry -> !present.contains(entry))
                     .map(SentinelHosting::address)
                     .toList();
-            Thread.ofVirtual().name("embedded sentinel").start(() -> join(others, leaving));
+            isJoining = tryStartThread(() -> join(others, leaving));
         }
+    }
+
+    private boolean tryStartThread(Runnable task) {
+        if (!threads.tryAcquire()) {
+            return false;
+        }
+        Thread.ofVirtual().name("embedded sentinel").start(() -> {
+            try {
+                task.run();
+            } finally {
+                threads.release();
+            }
+        });
+        return true;
     }
 
     /// The nodes that have to start the missing sentinels. A node keeps its turn while it is down for a moment, as it
@@ -295,16 +317,25 @@ public final class SentinelHosting implements AutoCloseable {
         }
     }
 
-    /// Schedules another call of [#mapChanged] for when a node has been down for long enough.
+    /// Schedules another call of [#mapChanged] until each failing node has been down for long enough.
     private void noteFailures(SlotMap slots) {
         failingSinceNs.keySet().removeIf(id -> !isFailing(slots, id));
-        slots.map().getSentinelsList().forEach(entry -> noteFailure(slots, entry.getId(), ABSENCE_NS));
-        candidates.forEach(id -> noteFailure(slots, id, CANDIDATE_ABSENCE_NS));
+        slots.map().getSentinelsList().forEach(entry -> noteFailure(slots, entry.getId()));
+        candidates.forEach(id -> noteFailure(slots, id));
+        if (!isCheckScheduled && failingSinceNs.keySet().stream().anyMatch(id -> !isDownFor(ABSENCE_NS, id))) {
+            isCheckScheduled = true;
+            executor.schedule(this::checkAgain, CHECK_MS, TimeUnit.MILLISECONDS);
+        }
     }
 
-    private void noteFailure(SlotMap slots, String id, long absenceNs) {
-        if (isFailing(slots, id) && failingSinceNs.putIfAbsent(id, clock.nowNs()) == null) {
-            executor.schedule(() -> mapChanged(control.slots()), absenceNs, TimeUnit.NANOSECONDS);
+    private void checkAgain() {
+        isCheckScheduled = false;
+        mapChanged(control.slots());
+    }
+
+    private void noteFailure(SlotMap slots, String id) {
+        if (isFailing(slots, id)) {
+            failingSinceNs.putIfAbsent(id, clock.nowNs());
         }
     }
 

@@ -10,7 +10,9 @@ import io.netty.channel.ChannelOption;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.cluster.MapChanges;
+import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.peer.PeerErrors;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.Announcement;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlGrpc;
@@ -59,6 +61,9 @@ public final class SentinelStreams implements AutoCloseable {
 
     /// Each stream keeps a map, and maps can name ever new addresses.
     private static final int STREAMS_MAX = 7;
+
+    /// If the maps of the streams take more, a new stream replaces another one. Two maps always fit.
+    private static final long MAPS_BYTES_MAX = 2 * HeapBudget.PEERS.bytesMax();
 
     /// The node that the streams belong to.
     public interface Owner {
@@ -186,7 +191,7 @@ public final class SentinelStreams implements AutoCloseable {
     }
 
     private void open(HostAndPort address) {
-        if (streams.size() >= STREAMS_MAX) {
+        while (streams.size() >= STREAMS_MAX || mapsBytes() > MAPS_BYTES_MAX) {
             streams.stream()
                     .filter(stream -> !stream.isUsable())
                     .findFirst()
@@ -201,6 +206,7 @@ public final class SentinelStreams implements AutoCloseable {
                 .build();
         var map = owner.map();
         var stream = new Stream(address, channel, map);
+        stream.mapBytes = ParsedSize.of(map);
         ControlGrpc.newStub(channel)
                 .withExecutor(Runnable::run) // a heartbeat wakes up only the event loop
                 .watch(stream)
@@ -213,6 +219,10 @@ public final class SentinelStreams implements AutoCloseable {
         if (isClosed) {
             channel.shutdownNow();
         }
+    }
+
+    private long mapsBytes() {
+        return streams.stream().mapToLong(stream -> stream.mapBytes).sum();
     }
 
     private void checkIn(long delayMs) {
@@ -361,6 +371,7 @@ public final class SentinelStreams implements AutoCloseable {
 
         volatile String sentinelId = "";
         volatile boolean hasAnswered;
+        volatile long mapBytes;
         private volatile boolean hasLeader;
 
         Stream(HostAndPort address, ManagedChannel channel, ClusterMap map) {
@@ -427,7 +438,12 @@ public final class SentinelStreams implements AutoCloseable {
         }
 
         private void enqueue(ClusterMap next, boolean isFirst) {
-            MapCheck.check(next);
+            mapBytes = MapCheck.check(next);
+            if (mapsBytes() - mapBytes > MAPS_BYTES_MAX) {
+                mapBytes = 0;
+                map = ClusterMap.getDefaultInstance();
+                throw new IllegalStateException("the heap of this node has no room for another copy of the map");
+            }
             if (pending.getAndSet(next) == null) {
                 onThread(() -> received(this, Objects.requireNonNull(pending.getAndSet(null)), isFirst));
             }

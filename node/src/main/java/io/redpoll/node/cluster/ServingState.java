@@ -8,6 +8,7 @@ import io.redpoll.proto.rpc.SlotMove;
 import io.redpoll.proto.rpc.SlotRange;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -144,6 +145,9 @@ public final class ServingState {
     /// Replaces the map by a newer one. Frozen slots stay frozen.
     public synchronized void slots(SlotMap newSlots) {
         departures.note(slots, newSlots);
+        if (!emptiedMoves.isEmpty()) {
+            emptiedMoves.values().retainAll(new HashSet<>(newSlots.map().getMovesList()));
+        }
         slots = new SlotMap(newSlots.map(), newSlots.self(), frozen, slots);
         checkCoverage();
     }

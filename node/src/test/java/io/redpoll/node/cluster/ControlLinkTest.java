@@ -1,33 +1,46 @@
 package io.redpoll.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.StatusRuntimeException;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.bus.FakeControl;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.journal.Disk;
+import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.HandOverRequest;
+import io.redpoll.proto.rpc.HostRequest;
+import io.redpoll.proto.rpc.JoiningGrpc;
 import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
+import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.SlotMove;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,6 +156,90 @@ class ControlLinkTest {
                     .addNodes(node)
                     .build());
             assertEquals(0, state.slots().version());
+        }
+    }
+
+    @Test
+    void onlyTheNewestMapOfManyRepliesWaits() {
+        var state = new ServingState(true, SELF);
+        try (var executor = Executors.newSingleThreadScheduledExecutor();
+                var link = link(state, List.of(), executor)) {
+            var versions = new CopyOnWriteArrayList<Long>();
+            link.onMap(map -> versions.add(map.version()));
+            var replied = new CompletableFuture<Boolean>();
+            executor.execute(replied::join);
+
+            var replies = Stream.of(1, 3, 2)
+                    .map(version -> ProposalReply.newBuilder().setMap(ClusterMap.newBuilder().setVersion(version)))
+                    .map(reply -> link.takeMapOf(reply.build()))
+                    .toList();
+            replied.complete(true);
+
+            replies.forEach(reply -> assertEquals(3, reply.join().getMap().getVersion()));
+            assertEquals(List.of(3L), versions);
+        }
+    }
+
+    @Test
+    void largeEntriesOfAMapAreRefused() {
+        var node = ClusterMap.newBuilder().addNodes(NodeEntry.newBuilder().setHostname("x".repeat(10_000)));
+        var shard = ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().setMaster("x".repeat(500)));
+
+        assertThrows(IllegalArgumentException.class, () -> MapCheck.check(node.build()));
+        assertThrows(IllegalArgumentException.class, () -> MapCheck.check(shard.build()));
+    }
+
+    @Test
+    void moveThatHasEndedIsForgotten() {
+        var state = new ServingState(true, SELF);
+        var move = SlotMove.getDefaultInstance();
+        var moving = new SlotMap(ClusterMap.newBuilder().addMoves(move).build(), SELF);
+        state.noteEmptied(move);
+        state.slots(moving);
+        assertTrue(state.isEmptied(0));
+
+        state.slots(SlotMap.none(SELF));
+        state.slots(moving);
+
+        assertFalse(state.isEmptied(0));
+    }
+
+    @Test
+    void sentinelsThatFailRepeatedlyShareOneTimer() {
+        var executor = new ScheduledThreadPoolExecutor(1);
+        var done = new CompletableFuture<Boolean>();
+        executor.execute(done::join);
+        try (var link = link(new ServingState(true, SELF), List.of(), executor);
+                var server = new PeerServer(1);
+                var tls = new TlsContext();
+                var hosting =
+                        new SentinelHosting(link, directory, server, PeerChannels.anonymous(), tls, () -> 0, executor)) {
+            for (int i = 0; i < 10; i++) {
+                var map = ClusterMap.newBuilder()
+                        .addNodes(NodeEntry.newBuilder().setId("n" + i).setFailing(true))
+                        .addSentinels(SentinelEntry.newBuilder().setId("n" + i));
+                hosting.mapChanged(new SlotMap(map.build(), SELF));
+            }
+
+            assertTrue(executor.getQueue().size() <= 2);
+        } finally {
+            executor.shutdownNow();
+            done.complete(true);
+        }
+    }
+
+    @Test
+    void groupOfTooManySentinelsIsNotJoined() throws IOException {
+        try (var node = startNode();
+                var peer = new TestPeer(node.port())) {
+            var request =
+                    HostRequest.newBuilder().addAllOthers(Collections.nCopies(1_000, SentinelEntry.getDefaultInstance()));
+
+            var refusal = assertThrows(
+                    StatusRuntimeException.class,
+                    () -> JoiningGrpc.newBlockingStub(peer.channel).host(request.build()));
+
+            assertEquals("the request names too many sentinels", refusal.getStatus().getDescription());
         }
     }
 }
