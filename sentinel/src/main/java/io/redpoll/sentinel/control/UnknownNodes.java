@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.control;
 
+import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.NodeEntry;
@@ -7,7 +8,6 @@ import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.StateListener;
 import io.redpoll.sentinel.state.ControlState;
-import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +46,7 @@ final class UnknownNodes implements StateListener {
 
     /// Whether a node takes so little heap that it may be kept for each call.
     static boolean isSmall(NodeEntry node) {
-        return node.getSerializedSize() <= NODE_BYTES_MAX / 2 && StateLimits.parsedBytes(node) <= NODE_BYTES_MAX;
+        return ParsedSize.of(node) <= NODE_BYTES_MAX;
     }
 
     void announced(Object connection, NodeEntry node) {

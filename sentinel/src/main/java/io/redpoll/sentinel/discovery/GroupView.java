@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.discovery;
 
 import io.grpc.Status;
+import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Peer;
@@ -36,7 +37,7 @@ public record GroupView(GroupReply reply) {
     public static GroupView ofReply(GroupReply reply, ControlState own) {
         var kept = reply.toBuilder().clearMonitored();
         if (reply.getPeersCount() > StateLimits.SENTINELS_MAX
-                || StateLimits.parsedBytes(kept.build()) > PARSED_BYTES_MAX
+                || ParsedSize.of(kept.build()) > PARSED_BYTES_MAX
                 || !reply.getPeersList().stream().map(Peer::of).allMatch(Peer::isValid)) {
             throw Status.INTERNAL
                     .withDescription("its reply is too large or invalid")

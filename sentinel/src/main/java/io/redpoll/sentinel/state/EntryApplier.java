@@ -454,6 +454,7 @@ final class EntryApplier {
                 var others = without(from.build(), left.getNodeId());
                 from.clearReplicas().addAllReplicas(others);
                 target.addReplicas(left.getNodeId());
+                return;
             }
         }
     }

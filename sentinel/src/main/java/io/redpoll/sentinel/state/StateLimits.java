@@ -9,6 +9,7 @@ import io.redpoll.proto.rpc.ChangeUsers;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SetSlot;
 import io.redpoll.proto.rpc.TransferSlots;
 import java.io.IOException;
@@ -37,6 +38,15 @@ public record StateLimits(long heapBytes) {
     /// The connections to a node of the cluster. Other nodes have more connections, and count twice.
     private static final int NODE_BYTES = 48 << 10;
 
+    /// The connections keep the first entry of their node, even if the state has a smaller one by now.
+    private static final int NODE_ENTRY_BYTES_MAX = 8 << 10;
+
+    /// The leader holds a request for each member, with entries or with a copy of the state.
+    private static final int MEMBER_BYTES = 2 << 20;
+
+    /// Five sentinels can always replace five others.
+    private static final int MEMBERS_MIN = 10;
+
     /// The state must fit into one gRPC message.
     private static final int SERIALIZED_BYTES_MAX = 3 << 20;
 
@@ -45,6 +55,11 @@ public record StateLimits(long heapBytes) {
 
     public int nodesMax() {
         return (int) (heapBytes / NODE_BYTES);
+    }
+
+    /// The most members of the Raft group. During a change, both the former and the new ones count.
+    public int membersMax() {
+        return Math.clamp(heapBytes / MEMBER_BYTES, MEMBERS_MIN, 2 * SENTINELS_MAX);
     }
 
     /// Leaves half of the room to replicas.
@@ -78,10 +93,6 @@ public record StateLimits(long heapBytes) {
         }
     }
 
-    public static long parsedBytes(Message message) {
-        return parsedBytes(message.getDescriptorForType(), ByteBuffer.wrap(message.toByteArray()));
-    }
-
     /// Whether an entry brings data into the state, or may split ranges of slots.
     public static boolean addsData(ControlEntry entry) {
         var proposal = entry.getProposal();
@@ -112,10 +123,13 @@ public record StateLimits(long heapBytes) {
         return new StateLimits(heapBytes * 3 / 2).excess(before, after, ControlEntry.getDefaultInstance());
     }
 
-    /// Describes a text that is too long or a port that is out of range; empty if there is none.
+    /// Describes a text or node that is too large, or a port that is out of range; empty if there is none.
     public static Optional<String> invalidField(Message message) {
         if (message instanceof ChangeUsers || message instanceof ClusterUsers) {
             return Optional.empty(); // the rules of a user may be long
+        }
+        if (message instanceof NodeEntry && ParsedSize.of(message) > NODE_ENTRY_BYTES_MAX) {
+            return Optional.of("the entry of a node is too large");
         }
         for (var field : message.getAllFields().entrySet()) {
             for (var value : values(field.getValue())) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.UnknownFieldSet;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Configure;
@@ -127,6 +128,39 @@ class StateLimitsTest {
         var applied = new ControlState(forged.build())
                 .apply(ControlEntry.newBuilder().setProposal(meet).build());
         assertFalse(applied.outcome().getAccepted());
+    }
+
+    @Test
+    void nodeWithManyUnknownFieldsIsRefused() {
+        var fields = UnknownFieldSet.newBuilder();
+        for (int number = 100; number < 200; number++) {
+            fields.mergeVarintField(number, 0);
+        }
+
+        assertTrue(StateLimits.invalidField(node(0).setUnknownFields(fields.build()).build()).isPresent());
+    }
+
+    /// The entry is not checked against the limits, so it must not enlarge the state.
+    @Test
+    void voterMovesToOnlyOneOfSeveralShardsWithTheSameId() {
+        var forged = ControlSnapshot.newBuilder();
+        var map = forged.getMapBuilder();
+        map.addShardsBuilder()
+                .setName("a")
+                .setMaster("m")
+                .addReplicas("r")
+                .setStrictReplicas(1)
+                .addLeavingBuilder()
+                .setNodeId("r")
+                .setNextShardId("same");
+        map.addShardsBuilder().setName("b").setId("same");
+        map.addShardsBuilder().setName("c").setId("same");
+        var report = ControlEntry.newBuilder();
+        report.getStrictBuilder().setShard("a").setReplicas(1).addHolders("m");
+
+        var shards = new ControlState(forged.build()).apply(report.build()).state().shards();
+
+        assertEquals(1, shards.stream().mapToInt(shard -> shard.replicas().size()).sum());
     }
 
     /// Applies entries until one is refused, and returns their number.
