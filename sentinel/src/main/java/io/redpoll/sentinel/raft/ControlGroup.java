@@ -108,12 +108,16 @@ public final class ControlGroup implements AutoCloseable {
         if (damaged.isEmpty()) {
             return Optional.empty();
         }
+        return Optional.of(setAside("The Raft log is damaged at " + damaged.get()));
+    }
+
+    /// Moves the data out of the way, and returns a line for the log.
+    public String setAside(String reason) throws IOException {
         var aside = directory.resolveSibling(directory.getFileName() + ".damaged");
         FileUtils.deleteFully(aside);
         Files.move(directory, aside);
         DurableFile.forceDirectoryOf(directory);
-        return Optional.of("The Raft log is damaged at " + damaged.get() + ". This sentinel has moved it to " + aside
-                + ", and starts as a new member. Check the disk");
+        return reason + ". This sentinel has moved it to " + aside + ", and starts as a new member. Check the disk";
     }
 
     /// Starts this member with the data in its directory. Without data, it founds the group or waits to be added.
@@ -197,6 +201,12 @@ public final class ControlGroup implements AutoCloseable {
     Throwable logFailure() {
         var running = instance;
         return running == null || suspendedIn != null ? null : running.machine.logFailure();
+    }
+
+    /// Whether the former lists of members take much heap. Only a restart of this member frees them.
+    boolean hasManyMemberLists() {
+        var running = instance;
+        return running != null && running.machine.memberListsBytes() > StateLimits.PROCESS.heapBytes() / 4;
     }
 
     /// Stops this member, which stays in the group. [#state()] stays as it is until the next [move][#move].

@@ -15,9 +15,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
@@ -43,6 +45,7 @@ final class ControlMachine extends BaseStateMachine {
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
     private final Runnable leave;
+    private final AtomicLong memberListsBytes = new AtomicLong();
     private volatile ControlState state = ControlState.empty();
 
     /// The log's next index when this sentinel started. Until that index is known, every entry counts as written before
@@ -142,6 +145,16 @@ final class ControlMachine extends BaseStateMachine {
         if (!isOutdated) {
             super.notifyTermIndexUpdated(term, index);
         }
+    }
+
+    @Override
+    public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
+        memberListsBytes.addAndGet(EntryRate.heapBytes(members.getSerializedSize()));
+    }
+
+    /// The heap for the lists of members that were applied since the start.
+    long memberListsBytes() {
+        return memberListsBytes.get();
     }
 
     @Override

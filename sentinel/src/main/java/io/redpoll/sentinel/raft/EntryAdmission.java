@@ -28,6 +28,9 @@ final class EntryAdmission {
     private static final int ENTRY_BYTES_MAX =
             Math.min(LIMITS.messageBytesMax(), RaftInstance.ENTRY_SIZE_MAX.getSizeInt() - 1024);
 
+    /// The reply that the leader keeps has the commit index of each member.
+    private static final int MEMBER_BYTES = 24;
+
     /// After this time, the sender is told to ask again.
     private static final long LOCK_WAIT_MS_MAX = 5_000;
 
@@ -77,11 +80,13 @@ final class EntryAdmission {
         } catch (UnknownChangeException newer) {
             return refusal(request, newer.getMessage() + ". Update all sentinels first");
         }
-        var role = server.getDivision(RaftInstance.GROUP).getInfo();
+        var division = server.getDivision(RaftInstance.GROUP);
+        var role = division.getInfo();
         if (!role.isLeader()) {
             return commit.run(); // Ratis refuses it, and names the leader
         }
-        if (!role.isLeaderReady() || !(kind == Kind.FAILOVER ? failovers : changes).tryAdd(bytes)) {
+        int chargedBytes = bytes + MEMBER_BYTES * division.getCommitInfos().size();
+        if (!role.isLeaderReady() || !(kind == Kind.FAILOVER ? failovers : changes).tryAdd(chargedBytes)) {
             return askAgain(request);
         }
         return kind == Kind.ADDS_DATA ? commitWithinLimits(request, commit) : commit.run();

@@ -47,6 +47,10 @@ final class EntryRate {
 
     /// Counts an entry, even beyond the limit.
     synchronized void add(int entryBytes) {
-        availableBytes -= REPLY_BYTES + 2.0 * entryBytes;
+        availableBytes -= (double) heapBytes(entryBytes);
+    }
+
+    static long heapBytes(int entryBytes) {
+        return REPLY_BYTES + 2L * entryBytes;
     }
 }

@@ -116,8 +116,7 @@ final class FollowerAdmission {
         require(
                 members.getPeersCount() > 0 && members.getListenersCount() + members.getOldListenersCount() == 0,
                 "list of members");
-        RaftMessages.checkMembers(members.getPeersList());
-        RaftMessages.checkMembers(members.getOldPeersList());
+        RaftMessages.checkMembers(members.getOldPeersList(), members.getPeersList());
     }
 
     /// Only earlier entries count, so that a new leader can always replace entries that were never committed.

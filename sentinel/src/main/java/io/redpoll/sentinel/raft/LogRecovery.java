@@ -8,6 +8,8 @@ import java.util.logging.Logger;
 
 /// Restarts the Raft member after its disk was full or has failed. After a failed write to its log, Ratis never writes
 /// again, and after a vote that it could not save, it stays a candidate without asking for votes.
+///
+/// Also restarts it after very many elections, because Ratis keeps a list of members for each.
 final class LogRecovery implements Runnable {
     private static final Logger LOG = Logger.getLogger(LogRecovery.class.getName());
     private static final long CHECK_MS = 2_000;
@@ -50,7 +52,8 @@ final class LogRecovery implements Runnable {
                     "This sentinel cannot write its Raft log, and leaves the decisions to the others until it can: {0}",
                     ErrorText.of(failure));
         }
-        if (failure != null || (wasFull && !isFull && group.leader().isEmpty())) {
+        boolean mayBeStuck = wasFull && !isFull && group.leader().isEmpty();
+        if (failure != null || mayBeStuck || group.hasManyMemberLists()) {
             group.suspend();
         }
         wasFull = isFull;

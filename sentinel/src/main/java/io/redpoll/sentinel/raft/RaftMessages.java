@@ -122,7 +122,20 @@ final class RaftMessages {
         require(counter >= 0 && counter <= COUNTER_LEAD_MAX + System.currentTimeMillis(), "term or index");
     }
 
-    static void checkMembers(List<RaftPeerProto> members) throws IOException {
+    /// Checks the members before and after a change.
+    static void checkMembers(List<RaftPeerProto> former, List<RaftPeerProto> next) throws IOException {
+        var ids = new HashSet<ByteString>();
+        former.forEach(member -> ids.add(member.getId()));
+        next.forEach(member -> ids.add(member.getId()));
+        int membersMax = StateLimits.PROCESS.membersMax();
+        if (ids.size() > membersMax) {
+            throw new IOException("the heap of the sentinels is too small for more than " + membersMax + " members");
+        }
+        checkMembers(former);
+        checkMembers(next);
+    }
+
+    private static void checkMembers(List<RaftPeerProto> members) throws IOException {
         if (members.size() > StateLimits.SENTINELS_MAX) {
             throw new IOException("a group has at most " + StateLimits.SENTINELS_MAX + " sentinels");
         }

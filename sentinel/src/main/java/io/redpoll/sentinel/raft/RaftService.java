@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
@@ -39,6 +40,9 @@ import org.apache.ratis.util.IOUtils;
 
 /// Passes the requests that a [RaftTransport] sends to this member's Ratis server.
 final class RaftService extends RaftGrpc.RaftImplBase {
+    /// An election has a thread for each member that does not answer, even after the next election has begun.
+    private static final long ELECTION_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+
 
     private final RaftServer server;
     private final EntryAdmission admission;
@@ -47,6 +51,9 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     /// Ratis keeps each list of members until it stops. Every new leader writes one.
     private final EntryRate memberLists =
             new EntryRate(StateLimits.PROCESS.heapBytes() / 8, Duration.ofDays(1), MonotonicClock.SYSTEM);
+
+    private final AtomicLong candidateTerm = new AtomicLong();
+    private long nextElectionNs = System.nanoTime();
 
     RaftService(RaftServer server, Supplier<ControlState> state) {
         this.server = server;
@@ -113,7 +120,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                 var start = parse(StartLeaderElectionRequestProto.getDefaultInstance(), request.getStartElection());
                 RaftMessages.checkServerHeader(
                         start.getServerRequest(), start.getLeaderLastEntry().getTerm());
-                yield server.startLeaderElection(start);
+                yield startElection(start);
             }
             case SUBMIT -> ClientProtoUtils.toRaftClientReplyProto(submit(request.getSubmit(), timeoutMs));
             case SET_CONFIGURATION ->
@@ -126,6 +133,35 @@ final class RaftService extends RaftGrpc.RaftImplBase {
 
     private static <M extends Message> M parse(M type, ByteString bytes) throws IOException {
         return RaftMessages.parse(type, bytes.asReadOnlyByteBuffer());
+    }
+
+    private synchronized MessageLite startElection(StartLeaderElectionRequestProto request) throws IOException {
+        if (System.nanoTime() - nextElectionNs < 0) {
+            throw new IOException("it has just started an election");
+        }
+        var reply = server.startLeaderElection(request);
+        if (reply.getServerReply().getSuccess()) {
+            nextElectionNs = System.nanoTime() + ELECTION_PAUSE_NS;
+        }
+        return reply;
+    }
+
+    /// Charges the list of members that this member writes if it wins an election.
+    ///
+    /// @throws IOException if it must not ask for votes
+    void admitCandidacy(long term) throws IOException {
+        if (candidateTerm.get() == term) {
+            return;
+        }
+        if (!memberLists.hasRoom()) {
+            throw new IOException("this sentinel has had too many elections");
+        }
+        if (candidateTerm.getAndSet(term) != term) {
+            var members = server.getDivision(RaftInstance.GROUP).getRaftConf().getAllPeers();
+            memberLists.add(members.stream()
+                    .mapToInt(member -> member.getRaftPeerProto().getSerializedSize())
+                    .sum());
+        }
     }
 
     private RaftClientReply submit(ByteString bytes, long timeoutMs) throws IOException {
@@ -145,8 +181,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                         && members.getPeersCount() > 0
                         && members.getListenersCount() + members.getCurrentListenersCount() == 0,
                 "list of members");
-        RaftMessages.checkMembers(members.getPeersList());
-        RaftMessages.checkMembers(members.getCurrentPeersList());
+        RaftMessages.checkMembers(members.getCurrentPeersList(), members.getPeersList());
         var request = ClientProtoUtils.toSetConfigurationRequest(members);
         if (!memberLists.hasRoom()) {
             throw new IOException("the members have changed too often, try again later");

@@ -107,6 +107,10 @@ final class RaftTransport implements RaftServerRpc {
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto vote) throws IOException {
+        var service = own;
+        if (service != null && !vote.getPreVote()) {
+            service.admitCandidacy(vote.getCandidateTerm());
+        }
         var request = to(vote.getServerRequest()).setRequestVote(bytes(vote));
         var reply = RaftMessages.parse(RequestVoteReplyProto.getDefaultInstance(), call(request, serverMsMax));
         RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
