@@ -8,6 +8,7 @@ import io.redpoll.sentinel.control.CoalescedTask;
 import io.redpoll.sentinel.discovery.GroupDiscovery;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.raft.DamagedLogException;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.raft.StateListener;
@@ -86,11 +87,16 @@ final class Membership implements StateListener, AutoCloseable {
     /// Does all that needs no other sentinel.
     void prepare() throws IOException, InterruptedException {
         group.setAsideIfDamaged().ifPresent(events::note);
-        boolean hasData = group.hasData();
-        if (hasData || isDiscovering()) {
-            startRaft();
+        if (group.hasData()) {
+            try {
+                startRaft();
+                return;
+            } catch (DamagedLogException damaged) {
+                events.note(group.setAside(String.valueOf(damaged.getMessage())));
+            }
         }
-        if (!hasData && isDiscovering()) {
+        if (isDiscovering()) {
+            startRaft();
             try {
                 introduce();
             } catch (IOException slow) {

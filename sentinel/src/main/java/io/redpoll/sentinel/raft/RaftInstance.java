@@ -4,6 +4,7 @@ import io.redpoll.proto.file.PrivateFiles;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.peer.PeerServices;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
+import org.apache.ratis.util.Preconditions;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
@@ -94,8 +96,19 @@ final class RaftInstance implements AutoCloseable {
             server.start();
         } catch (IOException | RuntimeException failed) {
             server.close();
-            throw new IOException("Cannot use the Raft log in " + directory + ": " + PeerErrors.reason(failed), failed);
+            var reason = "Cannot use the Raft log in " + directory + ": " + PeerErrors.reason(failed);
+            throw isContradiction(failed) ? new DamagedLogException(reason, failed) : new IOException(reason, failed);
         }
+    }
+
+    /// Whether an assertion of Ratis has failed, rather than the disk.
+    private static boolean isContradiction(Throwable failure) {
+        var cause = failure.getCause();
+        if (cause != null) {
+            return isContradiction(cause);
+        }
+        var frames = failure.getStackTrace();
+        return frames.length > 0 && frames[0].getClassName().equals(Preconditions.class.getName());
     }
 
     /// @param isAlone whether this member founds a group of one, in which no other member can become the leader
@@ -120,6 +133,9 @@ final class RaftInstance implements AutoCloseable {
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(36_500, TimeUnit.DAYS));
         // By default, each concurrent request starts a thread. The thread only appends the entry to a queue.
         RaftServerConfigKeys.ThreadPool.setClientSize(properties, 1);
+        // Entries stay on the heap if the followers answer but do not take them. The default is 64 MB.
+        long uncommittedBytesMax = Math.max(2 << 20, StateLimits.PROCESS.heapBytes() / 8);
+        RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(uncommittedBytesMax));
         // The state is a few kilobytes and changes a few times a day.
         // On the heap, a segment of small entries takes ten times its size.
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("256KB"));

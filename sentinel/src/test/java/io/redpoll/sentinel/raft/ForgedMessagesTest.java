@@ -142,6 +142,52 @@ class ForgedMessagesTest {
         assertRefused("list of members", () -> forger.send(request, 30_000));
     }
 
+    @Test
+    void formerAndNewMembersMustFitTheHeap() {
+        var change = members();
+        for (int i = 0; i < StateLimits.PROCESS.membersMax(); i++) {
+            change.getConfigurationEntryBuilder().addOldPeers(new Peer("p" + i, leader).toRaft().getRaftPeerProto());
+        }
+
+        assertRefused("heap", () -> append(0, change, 0));
+    }
+
+    @Test
+    void ownElectionsAreLimited() throws IOException {
+        var service = new RaftService(member.group.division().getRaftServer(), ControlState::empty);
+
+        assertRefused("too many elections", () -> {
+            for (long term = 1; term < StateLimits.PROCESS.heapBytes() >> 10; term++) {
+                service.admitCandidacy(term);
+            }
+        });
+    }
+
+    @Test
+    void memberWithManyListsOfMembersIsRestarted() throws IOException {
+        var machine = member.group.division().getStateMachine();
+        var list = members().getConfigurationEntry();
+        for (long i = 0; i < StateLimits.PROCESS.heapBytes() >> 11; i++) {
+            machine.event().notifyConfigurationChanged(1, i, list);
+        }
+
+        Await.until("the restart", () -> member.group.isBehind() && !member.group.hasManyMemberLists());
+    }
+
+    /// The snapshot and the log name different members for the same index.
+    @Test
+    void contradictingFilesCountAsDamaged() throws IOException {
+        var other = members();
+        other.getConfigurationEntryBuilder()
+                .removePeers(0)
+                .addPeers(new Peer("other", leader).toRaft().getRaftPeerProto());
+        install(UUID.randomUUID().toString(), new byte[0], members().setIndex(10));
+        append(10, other, 9);
+        member.group.suspend();
+
+        assertThrows(DamagedLogException.class, member.group::resume);
+    }
+
     private static void assertRefused(String reason, Executable request) {
         var text = String.valueOf(assertThrows(IOException.class, request).getMessage());
         assertTrue(text.contains(reason), text);
@@ -166,10 +212,14 @@ class ForgedMessagesTest {
     }
 
     private void install(String id, byte[] file) throws IOException {
+        install(id, file, members());
+    }
+
+    private void install(String id, byte[] file, LogEntryProto.Builder members) throws IOException {
         var request = InstallSnapshotRequestProto.newBuilder()
                 .setServerRequest(header())
                 .setLeaderTerm(1)
-                .setLastRaftConfigurationLogEntryProto(members());
+                .setLastRaftConfigurationLogEntryProto(members);
         request.getSnapshotChunkBuilder()
                 .setRequestId(id)
                 .setTermIndex(TermIndex.valueOf(1, 9).toProto())
