@@ -151,6 +151,11 @@ public final class Election {
         return new Promises(ballot, candidacy, coordinator, transport, events, clock);
     }
 
+    /// The epoch of the current attempt.
+    long epoch() {
+        return ballot.epoch();
+    }
+
     /// Null until the election is over.
     public @Nullable Result result() {
         return result;

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// thread.
 final class Elections implements Election.Coordinator {
     private static final int LEAD_MS_MAX = 3_000;
+    private static final int SMALL_SHARD_BYTES = 1 << 10;
 
     private final ControlGroup group;
     private final RpcChannels channels;
@@ -100,16 +101,22 @@ final class Elections implements Election.Coordinator {
         var requests = new Requests();
         var election = new Election(this, requests, events, clock, shard, candidacy);
         for (election.tick(); election.result() == null; election.tick()) {
-            // A master can claim a lease of weeks, and the waiting threads would pile up.
-            if (group.state()
-                    .shard(shard.name())
-                    .filter(now -> now.epoch() >= shard.epoch())
-                    .isEmpty()) {
-                throw new IOException("the master is no longer monitored");
+            var now = group.state().shard(shard.name()).orElse(null);
+            if (now == null || isObsolete(shard, election.epoch(), now)) {
+                throw new IOException("the master was removed or has changed during the election");
             }
             requests.deliverReply();
         }
         return Objects.requireNonNull(election.result());
+    }
+
+    /// Whether to give up an election. A master can claim a lease of weeks, so elections would pile up, each with
+    /// nodes that no longer count towards the limits of the state.
+    static boolean isObsolete(Shard atStart, long electionEpoch, Shard now) {
+        return now.epoch() < atStart.epoch()
+                || now.epoch() > electionEpoch
+                || atStart.nodes().size() > 2 * now.nodes().size() + 1
+                || atStart.entry().getSerializedSize() > 2 * now.entry().getSerializedSize() + SMALL_SHARD_BYTES;
     }
 
     @Override
