@@ -67,7 +67,7 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
             return;
         }
         int length = in.bytesBefore((byte) '\n') + 1;
-        if (length == 0) {
+        if (length == 0 || length > LINE_BYTES_MAX) {
             if (in.readableBytes() > LINE_BYTES_MAX) {
                 in.skipBytes(in.readableBytes());
                 fail(context, new IOException("it does not speak Redis's protocol"));

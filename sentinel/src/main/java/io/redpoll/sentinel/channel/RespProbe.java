@@ -8,6 +8,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.sentinel.state.Directives;
 import java.net.InetSocketAddress;
 import java.util.function.Supplier;
@@ -98,6 +99,7 @@ final class RespProbe implements Probe {
                         protected void initChannel(Channel beginning) {
                             var encrypted = tls.toServers();
                             if (encrypted != null) {
+                                beginning.pipeline().addLast(new KeyUpdateLimit());
                                 beginning.pipeline().addLast(encrypted.newHandler(beginning.alloc()));
                             }
                             beginning.pipeline().addLast(new ReplyDecoder(), Connection.this);

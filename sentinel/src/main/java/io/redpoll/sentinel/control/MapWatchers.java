@@ -42,6 +42,8 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     /// A node that connects with one of this many last versions gets only the changes since.
     private static final int RECENT_VERSIONS = 1_000;
 
+    private static final int CACHED_UPDATES_MAX = 8;
+
     private final String id;
     private final BooleanSupplier hasLeader;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
@@ -162,6 +164,9 @@ public final class MapWatchers implements StateListener, AutoCloseable {
             }
             if (former == null || former.map.getNodesCount() == 0) {
                 return MapUpdate.newBuilder().setMap(map).build();
+            }
+            if (updates.size() > CACHED_UPDATES_MAX) {
+                updates.clear();
             }
             return updates.computeIfAbsent(
                     former.serial,

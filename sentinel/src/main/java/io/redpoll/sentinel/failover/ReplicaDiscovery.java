@@ -156,16 +156,16 @@ final class ReplicaDiscovery {
             return Optional.of(
                     master.getHost() + ":" + master.getPort() + " has not answered yet. Check sentinel monitor");
         }
-        var ofReplicas = shard.replicas().isEmpty()
-                ? listedReplicas(shard).stream()
-                        .map(replica -> askForRefusal(shard, replica))
-                        .toList()
-                : shard.replicas().stream()
-                        .map(replica -> refusal(replica, health.refusal(replica)))
-                        .toList();
-        return ofReplicas.isEmpty() || ofReplicas.contains(Optional.<String>empty())
-                ? Optional.empty()
-                : ofReplicas.getFirst();
+        boolean areKnown = !shard.replicas().isEmpty();
+        var first = Optional.<String>empty();
+        for (var replica : areKnown ? shard.replicas() : listedReplicas(shard)) {
+            var reason = areKnown ? refusal(replica, health.refusal(replica)) : askForRefusal(shard, replica);
+            if (reason.isEmpty()) {
+                return reason;
+            }
+            first = first.or(() -> reason);
+        }
+        return first;
     }
 
     private Optional<String> infoRefusal(Shard shard) {

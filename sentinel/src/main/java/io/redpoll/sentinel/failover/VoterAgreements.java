@@ -140,16 +140,18 @@ public final class VoterAgreements {
     /// @return why they have not left; empty if they have
     /// @throws IOException if the group does not answer; the removal then continues
     public Optional<String> awaitRemoval(ShardEntry before, List<String> leaving) throws IOException {
-        var refusal = "replication-mode strict: the master of " + before.getName() + " has not confirmed that the other"
+        var name = before.getName();
+        long versionBefore = before.getVotersVersion(); // so that a waiting thread does not keep the shard's slots
+        var refusal = "replication-mode strict: the master of " + name + " has not confirmed that the other"
                 + " nodes have all acknowledged writes. The replica was not removed. Try again when the master and the"
                 + " other replicas are connected and have caught up";
         long beganNs = clock.nowNs();
         while (clock.nowNs() - beganNs < REMOVAL_NS_MAX) {
-            var shard = group.state().shard(before.getName()).orElse(null);
+            var shard = group.state().shard(name).orElse(null);
             if (shard == null) {
                 return Optional.empty();
             }
-            if (shard.entry().getVotersVersion() > before.getVotersVersion()
+            if (shard.entry().getVotersVersion() > versionBefore
                     && leaving.stream().noneMatch(shard::isLeaving)) {
                 // Outside a cluster, a replica that is running is found again at once.
                 boolean hasLeft = shard.plain() || leaving.stream().noneMatch(shard.nodeIds()::contains);
@@ -158,7 +160,7 @@ public final class VoterAgreements {
             askAndCommit(shard);
             clock.parkNs(this, PAUSE_NS_MIN);
         }
-        var cancel = CancelRemoval.newBuilder().setShard(before.getName()).addAllNodeIds(leaving);
+        var cancel = CancelRemoval.newBuilder().setShard(name).addAllNodeIds(leaving);
         boolean isCancelled = group.propose(ControlEntry.newBuilder().setCancelRemoval(cancel))
                 .getAccepted();
         return isCancelled ? Optional.of(refusal) : Optional.empty();
