@@ -4,6 +4,7 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.IdentityCipherSuiteFilter;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslContextOption;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -40,6 +41,9 @@ import javax.net.ssl.SSLException;
 /// BoringSSL has no setting for the suites of TLS 1.3, so the JDK is used with `tls-ciphersuites`, too,
 /// and with keys that BoringSSL does not negotiate, such as Ed25519.
 final class TlsFiles {
+    /// A session keeps all certificates of its client on the heap, even needless ones. BoringSSL allows 100 KiB.
+    private static final int CHAIN_BYTES_MAX = 16 << 10;
+
     /// Cached sessions are on the heap. The default heap allows the default of `tls-session-cache-size`.
     private static final long CACHED_SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (5 << 10);
 
@@ -233,6 +237,7 @@ final class TlsFiles {
             long sessionsMax = config.sessionsMax() == 0 ? Integer.MAX_VALUE : config.sessionsMax();
             builder.sessionCacheSize(Math.min(sessionsMax, CACHED_SESSIONS_MAX))
                     .sessionTimeout(isNative || config.cachesSessions() ? config.sessionSeconds() : 1)
+                    .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, CHAIN_BYTES_MAX)
                     .clientAuth(clientAuth(config.clients()));
             if (!certificates.authorities().isEmpty()) {
                 builder.trustManager(SecurityLevel.trust(certificates.authorities(), config.ciphers()));

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
@@ -15,6 +18,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,6 +47,27 @@ class TlsTest {
             var expired = server.authority.issue("expired", Duration.ofDays(-1));
             assertEquals(withWrongOne, server.ping(server.authority.client(expired)));
         }
+    }
+
+    @Test
+    void chainWithManyNeedlessCertificatesIsRefused() throws IOException {
+        try (var server = new TlsServer(directory)) {
+            assertEquals("+PONG", server.ping(clientWithChain(server.authority, 2)));
+            assertEquals("(closed)", server.ping(clientWithChain(server.authority, 100)));
+        }
+    }
+
+    private static SSLContext clientWithChain(TestAuthority authority, int addedCount) throws IOException {
+        var client = authority.issue("padded");
+        var added = Files.readString(authority.certificate()).repeat(addedCount);
+        Files.writeString(client.certificate(), added, StandardOpenOption.APPEND);
+        var context = (JdkSslContext) SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .keyStoreType("JKS")
+                .keyManager(client.certificate().toFile(), client.key().toFile())
+                .trustManager(authority.certificate().toFile())
+                .build();
+        return context.context();
     }
 
     @Test
