@@ -185,6 +185,7 @@ public final class SortedSetRangeCommands implements Family {
         set.claim(call.at(2));
         wanted.find(call, range);
         call.expect(STEPS_TO_STORE * range.count());
+        journalRanksIfUndefined(call, "ZRANGESTORE", 2, wanted.by, range);
         try (var result = set.result()) {
             set.walk(range.from(), false);
             long bytes = 0;
@@ -264,8 +265,26 @@ public final class SortedSetRangeCommands implements Family {
         set.claim(call.at(1));
         range.find(set);
         call.expect(range.count());
+        journalRanksIfUndefined(call, "ZREMRANGEBYRANK", 1, by, range);
         set.removeRange(range.from(), range.count());
         set.changed(event);
         call.reply().integer(range.count());
+    }
+
+    /// Journals a range of names as ranks if the scores of the opened set differ. The range then depends on the
+    /// encoding, which may be another one on a replica or after a restart.
+    private static void journalRanksIfUndefined(Call call, String command, int keys, By by, SortedSetRange range) {
+        var set = call.sortedSets();
+        set.walk(0, false);
+        if (by != By.LEX || !set.next() || set.countScores(set.score(), true) == set.count()) {
+            return;
+        }
+        var record = call.journalAs(keys + 3);
+        record.bulk(command);
+        for (int i = 1; i <= keys; i++) {
+            record.bulk(call.at(i));
+        }
+        record.bulk(range.count() == 0 ? set.count() : range.from());
+        record.bulk(range.last());
     }
 }

@@ -93,9 +93,6 @@ public final class StreamCommands implements Family {
             stream.create();
         }
         stream.append(id, call::at, idAt + 1, pairs);
-        if (producerId != null) {
-            stream.producerIds().add(options.producer(call), producerId, id);
-        }
         long cut = options.isTrimmed() ? stream.trim(options.trim(stream.limits())) : 0;
         stream.changed(Event.XADD);
         if (cut > 0) {
@@ -105,7 +102,7 @@ public final class StreamCommands implements Family {
             journal(call, options, id);
         }
         if (producerId != null) {
-            journalProducer(call, options.producer(call), producerId, id);
+            StreamProducerCommands.add(call, options.producer(call), producerId, id);
         }
         call.reply().bulk(stream.text(id));
     }
@@ -166,15 +163,6 @@ public final class StreamCommands implements Family {
         for (int i = idAt + 1; i < call.count(); i++) {
             record.bulk(call.at(i));
         }
-    }
-
-    private static void journalProducer(Call call, Slice producer, Slice producerId, StreamId id) {
-        var record = call.journalAs(5);
-        record.bulk("XIDMPRECORD");
-        record.bulk(call.at(1));
-        record.bulk(producer);
-        record.bulk(producerId);
-        record.bulk(call.streams().text(id));
     }
 
     final Command xtrim = writes("xtrim key <MAXLEN|MINID> [=|~] threshold [LIMIT count] [KEEPREF|DELREF|ACKED]")

@@ -11,10 +11,14 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Options;
+import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.store.StreamId;
+import io.redpoll.node.store.Streams;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Objects;
 
 /// Idempotent producers of streams, as in Redis 8.6: an entry that a producer sends twice is added once. XADD with
 /// IDMP or IDMPAUTO, in [StreamCommands], notes the id that the producer gives to the entry.
@@ -54,7 +58,11 @@ public final class StreamProducerCommands implements Family {
         if (seconds == 0 && idsMax == 0) {
             throw CommandException.error("At least one parameter must be specified");
         }
+        boolean needsLimits = takesUnusualLimits(stream);
         stream.producerIds().configure(seconds, idsMax);
+        if (needsLimits) {
+            journalLimits(call);
+        }
         stream.changedSilently();
         call.reply().ok();
     }
@@ -103,9 +111,44 @@ public final class StreamProducerCommands implements Family {
                 return;
             }
         }
-        stream.producerIds().add(producer, id, entry);
+        add(call, producer, id, entry);
         stream.changedSilently();
         call.reply().ok();
+    }
+
+    /// Adds a producer's id to the claimed stream, and journals that.
+    static void add(Call call, Slice producer, Slice id, StreamId entry) {
+        var stream = call.streams();
+        boolean needsLimits = takesUnusualLimits(stream);
+        stream.producerIds().add(producer, id, entry);
+        if (needsLimits) {
+            journalLimits(call);
+        }
+        var record = call.journalAs(5);
+        record.bulk("XIDMPRECORD");
+        record.bulk(call.at(1));
+        record.bulk(producer);
+        record.bulk(id);
+        record.bulk(stream.text(entry));
+    }
+
+    /// Whether the stream will take its limits from changed settings. A replay without these settings could keep
+    /// many times as many ids.
+    private static boolean takesUnusualLimits(Streams stream) {
+        return stream.content().producers() == null
+                && (stream.limits().streamIdSeconds() != EncodingConfig.DEFAULT.streamIdSeconds()
+                        || stream.limits().streamIdsMax() != EncodingConfig.DEFAULT.streamIdsMax());
+    }
+
+    private static void journalLimits(Call call) {
+        var producers = Objects.requireNonNull(call.streams().content().producers());
+        var record = call.journalAs(6);
+        record.bulk("XCFGSET");
+        record.bulk(call.at(1));
+        record.bulk("IDMP-DURATION");
+        record.bulk(producers.seconds());
+        record.bulk("IDMP-MAXSIZE");
+        record.bulk(producers.idsMax());
     }
 
     /// The id that IDMPAUTO gives to an entry: a 16-byte hash of its field-value pairs that does not depend on their

@@ -382,7 +382,12 @@ public final class Streams {
                 return removed;
             }
             if (!isWhole(trim, live)) {
-                return trim.isApproximate() ? removed : removed + trimInChunk(trim, forgets);
+                long trimmed = trim.isApproximate() ? 0 : trimInChunk(trim, forgets);
+                removed += trimmed;
+                if (trimmed < live) {
+                    return removed;
+                }
+                continue; // after XSETID, a deleted entry can have a greater id than those of the next chunk
             }
             if (forgets) {
                 forgetChunk();
