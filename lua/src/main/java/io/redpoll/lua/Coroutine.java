@@ -83,7 +83,9 @@ public final class Coroutine {
         if (top + count > stack.length) {
             int size = Math.max(top + count + 16, stack.length * 2);
             run().charge((long) (size - stack.length) * SLOT_BYTES);
-            stack = Arrays.copyOf(stack, size);
+            var old = stack;
+            stack = Arrays.copyOf(old, size);
+            Arrays.fill(old, null); // outer calls still refer to this array, which must keep no values alive
         }
     }
 

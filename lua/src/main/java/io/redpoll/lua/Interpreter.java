@@ -97,7 +97,7 @@ final class Interpreter {
         var closure = java.util.Objects.requireNonNull(frame.closure);
         var compiled = closure.prototype.compiled;
         if (compiled == null) {
-            closure.prototype.warm();
+            closure.prototype.warm(run);
             return ENTERED;
         }
         return run.compiledDepth < COMPILED_MAX ? run(run, coroutine, frame, closure, compiled) : ENTERED;
@@ -395,7 +395,7 @@ final class Interpreter {
                             run.checkpoint();
                             var compiled = prototype.compiledAt(pc);
                             if (compiled == null) {
-                                prototype.warm(pc, at);
+                                prototype.warm(run, pc, at);
                             } else if (run.compiledDepth < COMPILED_MAX) {
                                 frame.pc = pc;
                                 if (!goesOn(run, coroutine, frame, floor, compiled)) {
@@ -516,7 +516,7 @@ final class Interpreter {
                             run.checkpoint();
                             var compiled = prototype.compiledAt(pc);
                             if (compiled == null) {
-                                prototype.warm(pc, at);
+                                prototype.warm(run, pc, at);
                             } else if (run.compiledDepth < COMPILED_MAX) {
                                 frame.pc = pc;
                                 if (!goesOn(run, coroutine, frame, floor, compiled)) {

@@ -82,10 +82,20 @@ public final class LuaRun {
         memoryMark = Math.min(memoryMark, grantedBytes);
     }
 
-    /// Makes tables grow at the same moments in every process, which a script can observe with `#`. A new key then
-    /// never reuses the node of a removed one, because that depends on the random hashes of tables and functions.
+    /// Makes the run have the same results and need the same memory in every process.
+    ///
+    /// - A new key never reuses the node of a removed one. That depends on the random hashes of tables and
+    ///   functions, and a script can observe it with `#`.
+    /// - No function is compiled, because compiled code keeps values alive that were overwritten by numbers.
+    /// - [#asString] hides the sign of NaN, which depends on the processor and on the JVM's compiler.
     public void makeRepeatable() {
         isRepeatable = true;
+    }
+
+    /// Like [LuaNumbers#asString], for code that a [repeatable][#makeRepeatable()] run can call.
+    public @Nullable LuaString asString(@Nullable Object value) {
+        boolean hidesSign = isRepeatable && value instanceof Double number && number.isNaN();
+        return hidesSign ? LuaString.of("nan") : LuaNumbers.asString(value);
     }
 
     public LuaTable globals() {

@@ -262,7 +262,7 @@ final class Operations {
     private static LuaString join(LuaRun run, @Nullable Object[] stack, int first, int last) {
         long length = 0;
         for (int i = first; i <= last; i++) {
-            var text = java.util.Objects.requireNonNull(LuaNumbers.asString(stack[i]));
+            var text = java.util.Objects.requireNonNull(run.asString(stack[i]));
             stack[i] = text;
             length += text.length();
         }

@@ -99,15 +99,13 @@ final class Prototype {
     }
 
     /// Counts a call.
-    void warm() {
-        if (++heat == HOT) {
-            HotFunctions.compile(this, 0, 0);
-        }
+    void warm(LuaRun run) {
+        warm(run, 0, 0);
     }
 
     /// Counts an iteration of the loop between two instructions.
-    void warm(int start, int end) {
-        if (++heat == HOT) {
+    void warm(LuaRun run, int start, int end) {
+        if (!run.isRepeatable && ++heat == HOT) {
             HotFunctions.compile(this, start, end);
         }
     }

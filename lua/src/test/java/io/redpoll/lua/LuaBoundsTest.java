@@ -270,4 +270,38 @@ final class LuaBoundsTest {
 
         assertNull(function.compiled);
     }
+
+    @Test
+    void repeatableRunHidesTheSignOfNan() {
+        var run = Scripts.run();
+        run.makeRepeatable();
+
+        assertEquals("nannan", Scripts.eval(run, "local nan = 0 / 0 return nan .. -nan"));
+    }
+
+    @Test
+    void repeatableRunKeepsNoValuesThatNumbersHaveReplaced() {
+        var run = Scripts.run(MEMORY_MAX);
+        run.makeRepeatable();
+
+        assertEquals("100", Scripts.eval(run, """
+                local function nest(depth, text)
+                    local copy = text .. 'x'
+                    copy = 1
+                    return depth == 0 and 0 or nest(depth - 1, text) + copy
+                end
+                for i = 1, 2e6 do nest(0, '') end
+                return nest(100, ('x'):rep(2e5))"""));
+    }
+
+    @Test
+    void replacedStackKeepsNoValuesAlive() {
+        var coroutine = new Coroutine(Scripts.run());
+        coroutine.push(LuaString.EMPTY);
+        var old = coroutine.stack;
+
+        coroutine.reserve(old.length);
+
+        assertNull(old[1]);
+    }
 }

@@ -6,7 +6,6 @@ import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaCode;
 import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaFunction;
-import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaStopped;
 import io.redpoll.lua.LuaString;
@@ -190,7 +189,7 @@ final class LibraryLoader {
     }
 
     private FunctionLibrary.Function positional(HostCall call) {
-        var name = LuaNumbers.asString(call.at(1));
+        var name = call.run().asString(call.at(1));
         if (name == null) {
             throw raise(call, "first argument to " + REGISTER + " must be a string");
         }

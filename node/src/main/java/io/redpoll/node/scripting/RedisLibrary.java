@@ -170,7 +170,7 @@ final class RedisLibrary {
         if (call.count() != 1) {
             throw raise(call, "wrong number of arguments");
         }
-        var text = LuaNumbers.asString(call.at(1));
+        var text = call.run().asString(call.at(1));
         var hex = Sha1.hex(text == null ? new byte[0] : text.bytes());
         call.push(call.run().string(hex.getBytes(StandardCharsets.US_ASCII)));
     }
