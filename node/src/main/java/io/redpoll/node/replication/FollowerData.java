@@ -36,7 +36,8 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
         int databases = data.keyspace().databases();
-        this.records = new RecordCheck(data.dispatch().table(), databases, data.journal().file()::hasFile);
+        this.records = new RecordCheck(
+                data.dispatch().table(), databases, data.journal().file()::hasFile);
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 

@@ -170,7 +170,8 @@ class ControlLinkTest {
             executor.execute(replied::join);
 
             var replies = Stream.of(1, 3, 2)
-                    .map(version -> ProposalReply.newBuilder().setMap(ClusterMap.newBuilder().setVersion(version)))
+                    .map(version -> ProposalReply.newBuilder()
+                            .setMap(ClusterMap.newBuilder().setVersion(version)))
                     .map(reply -> link.takeMapOf(reply.build()))
                     .toList();
             replied.complete(true);
@@ -212,8 +213,8 @@ class ControlLinkTest {
         try (var link = link(new ServingState(true, SELF), List.of(), executor);
                 var server = new PeerServer(1);
                 var tls = new TlsContext();
-                var hosting =
-                        new SentinelHosting(link, directory, server, PeerChannels.anonymous(), tls, () -> 0, executor)) {
+                var hosting = new SentinelHosting(
+                        link, directory, server, PeerChannels.anonymous(), tls, () -> 0, executor)) {
             for (int i = 0; i < 10; i++) {
                 var map = ClusterMap.newBuilder()
                         .addNodes(NodeEntry.newBuilder().setId("n" + i).setFailing(true))
@@ -232,14 +233,15 @@ class ControlLinkTest {
     void groupOfTooManySentinelsIsNotJoined() throws IOException {
         try (var node = startNode();
                 var peer = new TestPeer(node.port())) {
-            var request =
-                    HostRequest.newBuilder().addAllOthers(Collections.nCopies(1_000, SentinelEntry.getDefaultInstance()));
+            var request = HostRequest.newBuilder()
+                    .addAllOthers(Collections.nCopies(1_000, SentinelEntry.getDefaultInstance()));
 
             var refusal = assertThrows(
                     StatusRuntimeException.class,
                     () -> JoiningGrpc.newBlockingStub(peer.channel).host(request.build()));
 
-            assertEquals("the request names too many sentinels", refusal.getStatus().getDescription());
+            assertEquals(
+                    "the request names too many sentinels", refusal.getStatus().getDescription());
         }
     }
 }

@@ -43,7 +43,6 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     /// An election has a thread for each member that does not answer, even after the next election has begun.
     private static final long ELECTION_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-
     private final RaftServer server;
     private final EntryAdmission admission;
     private final FollowerAdmission follower;

@@ -146,7 +146,8 @@ class ForgedMessagesTest {
     void formerAndNewMembersMustFitTheHeap() {
         var change = members();
         for (int i = 0; i < StateLimits.PROCESS.membersMax(); i++) {
-            change.getConfigurationEntryBuilder().addOldPeers(new Peer("p" + i, leader).toRaft().getRaftPeerProto());
+            change.getConfigurationEntryBuilder()
+                    .addOldPeers(new Peer("p" + i, leader).toRaft().getRaftPeerProto());
         }
 
         assertRefused("heap", () -> append(0, change, 0));

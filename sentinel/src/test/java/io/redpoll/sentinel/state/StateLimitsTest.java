@@ -137,7 +137,9 @@ class StateLimitsTest {
             fields.mergeVarintField(number, 0);
         }
 
-        assertTrue(StateLimits.invalidField(node(0).setUnknownFields(fields.build()).build()).isPresent());
+        assertTrue(StateLimits.invalidField(
+                        node(0).setUnknownFields(fields.build()).build())
+                .isPresent());
     }
 
     /// The entry is not checked against the limits, so it must not enlarge the state.
@@ -158,9 +160,11 @@ class StateLimitsTest {
         var report = ControlEntry.newBuilder();
         report.getStrictBuilder().setShard("a").setReplicas(1).addHolders("m");
 
-        var shards = new ControlState(forged.build()).apply(report.build()).state().shards();
+        var shards =
+                new ControlState(forged.build()).apply(report.build()).state().shards();
 
-        assertEquals(1, shards.stream().mapToInt(shard -> shard.replicas().size()).sum());
+        assertEquals(
+                1, shards.stream().mapToInt(shard -> shard.replicas().size()).sum());
     }
 
     /// Applies entries until one is refused, and returns their number.
