@@ -2,7 +2,6 @@ package io.redpoll.node.command;
 
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -96,10 +95,6 @@ public final class CommandMemory {
     public void reserveHeap(long bytes) {
         if (bytes > UNRESERVED_HEAP_BYTES_MAX && !call.isFromServer()) {
             acquire(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
-            boolean isScript = call.command().group() == Group.SCRIPTING;
-            if (!(isScript ? MeasuredHeap.hasRoomForScript(bytes) : MeasuredHeap.hasRoom(bytes))) {
-                throw CommandException.NEEDS_TOO_MUCH;
-            }
         }
     }
 

@@ -8,7 +8,6 @@ import io.redpoll.lua.MemoryQuota;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MeasuredHeap;
 
 /// The heap that one thread's script uses while it is compiled or runs. A small script is not charged.
 final class ScriptQuota implements MemoryQuota {
@@ -61,7 +60,7 @@ final class ScriptQuota implements MemoryQuota {
         if (!account.tryCharge(growth)) {
             return false;
         }
-        boolean fits = MeasuredHeap.hasRoomForScript(newBytes);
+        boolean fits = MeasuredHeap.hasRoomForClient(newBytes);
         if (!fits) {
             account.release(growth);
         }

@@ -37,13 +37,10 @@ public enum HeapBudget {
     private final AtomicLong usedBytes = new AtomicLong();
 
     HeapBudget(int percent) {
-        this.percent = percent;
-        this.bytesMax = (Runtime.getRuntime().maxMemory() - reservedBytes()) / 100 * percent;
-    }
-
-    static long reservedBytes() {
         long heap = Runtime.getRuntime().maxMemory();
-        return Math.min(heap / 2, Math.max(RESERVED_BYTES_MIN, heap / 8));
+        long reserved = Math.min(heap / 2, Math.max(RESERVED_BYTES_MIN, heap / 8));
+        this.percent = percent;
+        this.bytesMax = (heap - reserved) / 100 * percent;
     }
 
     /// Opens an account that may use the whole share.

@@ -1,10 +1,13 @@
-package io.redpoll.proto.process;
+package io.redpoll.node.scripting;
 
-/// Checks the real use of the heap before a script or a large command takes more. Safe for any thread.
+import io.redpoll.proto.process.HeapBudget;
+import java.util.Arrays;
+
+/// Checks the real use of the heap before a script grows. Safe for any thread.
 ///
 /// A script is charged for the values that it can reach. It can keep more alive, for instance in the Java
 /// variables of 200 nested metamethods. Only the garbage collector finds these.
-public final class MeasuredHeap {
+final class MeasuredHeap {
     private static final Runtime RUNTIME = Runtime.getRuntime();
     private static final long HEAP_BYTES = RUNTIME.maxMemory();
 
@@ -14,14 +17,17 @@ public final class MeasuredHeap {
     private MeasuredHeap() {}
 
     /// Whether this many more bytes fit into the heap at all.
-    public static boolean hasRoom(long newBytes) {
+    static boolean hasRoom(long newBytes) {
         return usesAtMost(USED_BYTES_MAX - newBytes);
     }
 
-    /// Like [#hasRoom(long)], but leaves room for the whole shares of all owners except commands. Their charges
-    /// are only upper estimates, so these do not show how much they can still add while the script runs.
-    public static boolean hasRoomForScript(long newBytes) {
-        return usesAtMost(HeapBudget.reservedBytes() + HeapBudget.COMMANDS.bytesMax() - newBytes);
+    /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
+    ///
+    /// @param newBytes already charged
+    static boolean hasRoomForClient(long newBytes) {
+        var owners = Arrays.stream(HeapBudget.values());
+        long chargedBytes = owners.mapToLong(HeapBudget::usedBytes).sum();
+        return usesAtMost(Math.min(USED_BYTES_MAX, chargedBytes + HEAP_BYTES / 2) - newBytes);
     }
 
     private static boolean usesAtMost(long bytes) {
