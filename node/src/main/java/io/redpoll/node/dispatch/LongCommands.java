@@ -6,7 +6,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /// Tracks the slow commands, which run on their own threads. A command that needs one of their locks is held back, or
 /// gets BUSY if a script takes too long. Safe for any thread.
@@ -19,7 +18,6 @@ public final class LongCommands {
     private volatile int overdueCount;
     private volatile boolean isEverythingHeld;
     private volatile Runnable whenOverdue = () -> {};
-    private volatile @Nullable Runnable masterScriptStop;
 
     LongCommands(ServingState state, Pauses pauses) {
         this.state = state;
@@ -60,20 +58,6 @@ public final class LongCommands {
             tasks.forEach(Runnable::run);
             pauses.lookAgain();
         }
-    }
-
-    /// Sets the task that stops the running script of a Redis master; null when the script has ended.
-    public void masterScript(@Nullable Runnable stop) {
-        masterScriptStop = stop;
-    }
-
-    /// Stops the script of a Redis master, even if it has written. Returns false if none runs.
-    public boolean stopMasterScript() {
-        var stop = masterScriptStop;
-        if (stop != null) {
-            stop.run();
-        }
-        return stop != null;
     }
 
     /// Sets the task to run each time a command has taken too long.

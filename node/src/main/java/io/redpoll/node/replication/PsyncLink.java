@@ -52,9 +52,6 @@ final class PsyncLink implements MasterLink {
 
     private static final long ACKNOWLEDGE_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /// How long a script of the master may still run when the link is stopped.
-    private static final long SCRIPT_GRACE_MS = 1_000;
-
     /// The version that this node announces. Valkey sends hash fields with an expiry time only to replicas that are new
     /// enough.
     private static final String VALKEY_VERSION = "9.0.0";
@@ -129,20 +126,15 @@ final class PsyncLink implements MasterLink {
         closeConnection();
         LockSupport.unpark(thread);
         boolean isInterrupted = false;
-        boolean hasStoppedScript = false;
         while (thread.isAlive()) {
             try {
-                thread.join(hasStoppedScript ? 1 : SCRIPT_GRACE_MS);
-                hasStoppedScript |= data.dispatch().longCommands().stopMasterScript();
+                thread.join();
             } catch (InterruptedException e) {
                 isInterrupted = true;
             }
         }
         if (isInterrupted) {
             Thread.currentThread().interrupt();
-        }
-        if (hasStoppedScript) {
-            position = RedisPosition.NONE;
         }
         shared.stopped(position);
     }

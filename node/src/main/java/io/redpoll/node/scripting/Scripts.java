@@ -4,7 +4,6 @@ import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaStopped;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.ScriptCalls;
@@ -115,10 +114,6 @@ public final class Scripts implements AutoCloseable {
         } else {
             watch.begun();
         }
-        boolean isFromMaster = call.session().caller() == Caller.MASTER;
-        if (isFromMaster) {
-            longCommands.masterScript(run::stop);
-        }
         boolean whole = false;
         try {
             var results = body.run(run);
@@ -136,9 +131,6 @@ public final class Scripts implements AutoCloseable {
         } catch (LuaStopped stopped) {
             throw CommandException.error("Script killed by user with " + script.killer() + "... script: " + name + ".");
         } finally {
-            if (isFromMaster) {
-                longCommands.masterScript(null);
-            }
             body.end(run);
             engine.running.end();
             engine.end();

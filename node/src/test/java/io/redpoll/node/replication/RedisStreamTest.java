@@ -133,14 +133,4 @@ class RedisStreamTest {
         master.nextLink().sendEmptyFile().send(command("INCR key"));
         awaitReply("$1", "GET key");
     }
-
-    @Test
-    void endlessScriptEndsWithTheLink() throws IOException {
-        ours.ask("CONFIG SET busy-reply-threshold 10");
-        var script = "redis.call('SET', KEYS[1], 1) while true do end";
-        master.nextLink().sendEmptyFile().send(FakeLeader.command("EVAL", script, "1", "key"));
-        Await.until("the script runs", () -> ours.ask("GET key").startsWith("-BUSY"));
-        assertEquals("+OK", ours.ask("REPLICAOF NO ONE"));
-        awaitReply(":2", "INCR key");
-    }
 }
