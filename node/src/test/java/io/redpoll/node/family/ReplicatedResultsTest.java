@@ -12,7 +12,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// A write has the same result on a replica whose settings and encodings differ from those of the master.
 class ReplicatedResultsTest {
     private static final String DATA = """
-            CONFIG SET zset-max-listpack-entries 0 stream-idmp-maxsize 1 stream-node-max-entries 2
             ZADD z 1 a 2 b 3 c
             XADD s 1 f v
             XADD s 9 f v
@@ -24,18 +23,19 @@ class ReplicatedResultsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ZRANGESTORE d z - [c BYLEX, ZRANGE d 0 -1",
-        "ZRANGESTORE z z [b [c BYLEX, ZRANGE z 0 -1",
-        "ZREMRANGEBYLEX z [c +, ZRANGE z 0 -1",
-        "XTRIM s MINID 5, XLEN s",
-        "XADD s IDMP p i * f v, XINFO STREAM s",
-        "XCFGSET s IDMP-DURATION 5, XINFO STREAM s"
+        "zset-max-listpack-entries 0, ZRANGESTORE d z - [c BYLEX, ZRANGE d 0 -1",
+        "zset-max-listpack-entries 0, ZRANGESTORE z z [b [c BYLEX, ZRANGE z 0 -1",
+        "zset-max-listpack-entries 0, ZREMRANGEBYLEX z [c +, ZRANGE z 0 -1",
+        "stream-node-max-entries 2, XTRIM s MINID 5, XLEN s",
+        "stream-idmp-maxsize 1, XADD s IDMP p i * f v, XINFO STREAM s",
+        "stream-idmp-maxsize 1, XCFGSET s IDMP-DURATION 5, XINFO STREAM s"
     })
-    void replicaShowsTheSame(String write, String read) throws IOException {
+    void replicaShowsTheSame(String setting, String write, String read) throws IOException {
         try (var master = TestServers.start();
                 var replica = TestServers.start();
                 var writer = new RespClient(master.port());
                 var reader = new RespClient(replica.port())) {
+            assertEquals("+OK", writer.ask("CONFIG SET " + setting));
             for (var command : DATA.lines().toList()) {
                 writer.ask(command);
             }
