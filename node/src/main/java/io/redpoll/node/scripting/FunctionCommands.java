@@ -267,7 +267,7 @@ public final class FunctionCommands implements Family {
         return () -> functions.replaceAll(libraries);
     }
 
-    /// @param wasAccepted whether a master has accepted the library before. Then the time limit is long, because a
+    /// @param wasAccepted whether a master has accepted the library before. Then there is no time limit, because a
     ///     busy machine must not make a node refuse its files or its master's data
     private FunctionLibrary load(byte[] text, boolean wasAccepted) {
         return LibraryLoader.load(

@@ -6,7 +6,6 @@ import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaCode;
 import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaFunction;
-import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaStopped;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
@@ -18,11 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +28,6 @@ import org.jspecify.annotations.Nullable;
 final class LibraryLoader {
     /// The time limit for loading a library, as in Redis (functions.c).
     private static final long LOAD_MS_MAX = 500;
-
-    /// The same for an accepted library. It only ends a library that no real master can have loaded.
-    private static final int ACCEPTED_SECONDS_MAX = 60;
 
     /// More than the heap, because a table may take only a fifth of what a run counts for it.
     private static final long ACCEPTED_BYTES_MAX = 5 * Runtime.getRuntime().maxMemory();
@@ -133,7 +126,7 @@ final class LibraryLoader {
         } else {
             engine.quota.begin(run);
         }
-        Future<?> end = timer == null ? stopLater(run) : timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
+        var end = timer == null ? null : timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
         try {
             run.call(run.load(code));
             run.checkpoint(); // code without loops and calls has none, but can take minutes at each restart
@@ -142,7 +135,9 @@ final class LibraryLoader {
         } catch (LuaStopped stopped) {
             throw CommandException.error("Error registering functions: FUNCTION LOAD timeout");
         } finally {
-            end.cancel(false);
+            if (end != null) {
+                end.cancel(false);
+            }
             engine.quota.end();
             accepted.end();
             isOpen = false;
@@ -159,17 +154,6 @@ final class LibraryLoader {
                 new ReentrantLock(),
                 new LibraryMemory(bodies, entryBytes),
                 new CapturedVariables(bodies));
-    }
-
-    /// Counts single seconds, so that the time in which the process is suspended does not count.
-    private static Future<?> stopLater(LuaRun run) {
-        var seconds = new AtomicInteger();
-        Runnable tick = () -> {
-            if (seconds.incrementAndGet() >= ACCEPTED_SECONDS_MAX) {
-                run.stop();
-            }
-        };
-        return ForkJoinPool.commonPool().scheduleWithFixedDelay(tick, 1, 1, TimeUnit.SECONDS);
     }
 
     private void register(HostCall call) {
