@@ -25,7 +25,7 @@ enum MigrationStep {
     /// The source knows the new owner, and still holds back commands.
     COMMITTED(Party.SOURCE, "SlotSender", "close", 1),
     /// The source has deleted some of its old copies.
-    CLEANING(Party.SOURCE, "StaleKeyCleaner", "deleteSome", 5);
+    CLEANING(Party.SOURCE, "StaleKeyCleaner", "tryUnlink", 3);
 
     /// A process that takes part in a migration.
     enum Party {

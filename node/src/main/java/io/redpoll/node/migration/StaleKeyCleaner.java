@@ -80,6 +80,10 @@ public final class StaleKeyCleaner {
             return 0;
         }
         int count = client.writeUnlink(DATABASE, slot);
-        return SlotReceiver.firstError(client.ask(DATABASE)).isEmpty() ? count : 0;
+        return count > 0 && tryUnlink(client) ? count : 0;
+    }
+
+    private static boolean tryUnlink(InternalClient client) throws InterruptedException {
+        return SlotReceiver.firstError(client.ask(DATABASE)).isEmpty();
     }
 }
