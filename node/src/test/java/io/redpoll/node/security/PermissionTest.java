@@ -38,6 +38,9 @@ class PermissionTest {
     /// A script with much larger arguments would be refused for lack of memory, before it can call the command.
     private static final int CALL_BYTES_MAX = 1 << 20;
 
+    /// As in Redis, `unpack` returns fewer than 8,000 values.
+    private static final int CALL_WORDS_MAX = 7_000;
+
     private static final CommandTable TABLE = Families.table();
 
     private static Node node;
@@ -160,6 +163,7 @@ class PermissionTest {
     private List<byte[]> call(Command command) {
         var call = calls.of(command);
         while (!command.accepts(call.size())
+                || call.size() > CALL_WORDS_MAX
                 || !text(call).startsWith(command.name.replace('|', ' '))
                 || RandomCalls.request(call).length > CALL_BYTES_MAX) {
             call = calls.of(command);
