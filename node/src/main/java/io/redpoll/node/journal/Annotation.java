@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// ```text
 /// #REDPOLL batch offset=4096 epoch=3 bytes=517 crc=1a2b3c4d      what follows, up to the next batch
-/// #REDPOLL cut offset=4400 crc=1a2b3c4d                          the previous batch was cut off here on purpose
+/// #REDPOLL cut batch=1a2b3c4d offset=4400 crc=5e6f7a8b           the previous batch was cut off here on purpose
 /// #REDPOLL history epoch=2 offset=1024 by=9f3c                   an epoch that began in an earlier file
 /// #REDPOLL epoch epoch=3 offset=4096 by=77ab                     an EPOCH record
 /// #REDPOLL noop offset=4200 length=8                             a NOOP record
@@ -144,8 +144,14 @@ record Annotation(String kind, Map<String, String> values) {
     }
 
     /// The line after a cut, without `crc=` and the end of the line.
-    static String cut(long offset) {
-        return MARK + CUT + " offset=" + offset + " ";
+    static String cut(int batchCrc, long offset) {
+        return cutPrefix(batchCrc) + "offset=" + offset + " ";
+    }
+
+    /// The start of the cut line of one batch. A value in the batch cannot imitate it, because a client does not know
+    /// the batch's checksum.
+    static String cutPrefix(int batchCrc) {
+        return MARK + CUT + " batch=" + AnnotationChecksum.digits(batchCrc) + " ";
     }
 
     /// The line before a batch, without `crc=` and the end of the line.

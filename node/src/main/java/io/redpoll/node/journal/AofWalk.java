@@ -387,13 +387,13 @@ final class AofWalk {
     }
 
     /// Whether the batch has a cut line that was read as part of a record. A batch that was cut off announces bytes
-    /// that
-    /// are missing, so a damaged length in it would otherwise make all later batches look like one torn record.
+    /// that are missing, so a damaged length in it would otherwise make all later batches look like one torn record.
     private boolean hidesCutLine(long tornAt) {
-        for (long at = bytesAt; at + CUT_LINE.length() <= size; at++) {
+        var prefix = Annotation.cutPrefix(crc);
+        for (long at = bytesAt; at + prefix.length() <= size; at++) {
             if (at != tornAt
                     && Memory.getByte(address + at) == '#'
-                    && text(at, CUT_LINE.length()).equals(CUT_LINE)) {
+                    && text(at, prefix.length()).equals(prefix)) {
                 return true;
             }
         }
@@ -426,8 +426,7 @@ final class AofWalk {
     }
 
     /// Whether the last batch of the log lacks bytes. It does not if its checksum shows that only the announced number
-    /// is
-    /// wrong.
+    /// is wrong.
     private boolean isInterrupted(Annotation last) {
         long present = size - bytesAt;
         if (present >= last.number("bytes")
@@ -542,11 +541,11 @@ final class AofWalk {
         if (batch == null) {
             return "";
         }
-        return Annotation.cut(position) + "crc=" + AnnotationChecksum.digits(cutCrc(end)) + "\r\n";
+        return Annotation.cut(crc, position) + "crc=" + AnnotationChecksum.digits(cutCrc(end)) + "\r\n";
     }
 
     private int cutCrc(long end) {
-        return chained(end).add(Annotation.cut(position)).value();
+        return chained(end).add(Annotation.cut(crc, position)).value();
     }
 
     private void cut(Annotation line, long at, long end) throws IOException {

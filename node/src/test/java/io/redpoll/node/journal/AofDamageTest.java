@@ -212,4 +212,22 @@ class AofDamageTest {
         }
         assertTrue(ends.size() > 4, ends::toString);
     }
+
+    @Test
+    void interruptedWriteOfAValueThatLooksLikeACutLineIsCutOff() throws IOException {
+        var other = new MemoryDisk();
+        try (var node = AofNode.on(other)) {
+            node.set(0, "first", "value");
+            node.set(0, "second", Annotation.cut(0, 0) + "crc=00000000\r\n and more");
+            node.step();
+        }
+        var last = LOG.resolve("appendonly.aof.1.incr.aof");
+        var content = other.bytes(last);
+        other.put(last, Arrays.copyOf(content, content.length - 5));
+
+        var loaded = load(other, new Content());
+
+        assertFalse(loaded.edited());
+        assertTrue(loaded.truncatedBytes() > 0);
+    }
 }
