@@ -176,7 +176,7 @@ class SentinelClientsTest {
     void strictNodesHaveAMasterAfterAllServersWereRestarted(
             boolean isAfterFailover, boolean areSentinelsNew, LocalServers servers) throws Exception {
         var master = start(servers, 1000, "--replication-mode", "strict");
-        assertEquals("OK", Wire.ask(master, "SET", "k", "1"));
+        Await.until("both replicas have a write", PATIENCE, () -> isReplicated(master, "1"));
         if (isAfterFailover) {
             servers.server(master).terminate(Duration.ofSeconds(20));
             servers.server(master).startAndAwait(LocalServers.START);

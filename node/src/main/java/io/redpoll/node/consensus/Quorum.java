@@ -87,11 +87,20 @@ public final class Quorum {
     }
 
     /// How many voters have answered since a time and store the journal as strict mode requires.
-    public int answering(long sinceNs, StrictConfig config) {
+    public int answeringVoters(long sinceNs, StrictConfig config) {
+        return answering(sinceNs, config, this::isVoter);
+    }
+
+    /// Like [#answeringVoters], but includes the followers that are not voters yet.
+    public int answeringFollowers(long sinceNs, StrictConfig config) {
+        return answering(sinceNs, config, Member::isOnline);
+    }
+
+    private int answering(long sinceNs, StrictConfig config, Predicate<Member> counts) {
         int count = 0;
         for (var member : members) {
             boolean answers = member.progress().heardAtNs() - sinceNs >= 0 && end(member, config.durability()) > 0;
-            count += answers && isVoter(member) ? 1 : 0;
+            count += answers && counts.test(member) ? 1 : 0;
         }
         return count;
     }

@@ -24,6 +24,9 @@ final class ServingChecks {
     /// After that it refuses commands. The replicas of a new master connect within this time.
     private static final long LACK_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
+    /// The same if the replicas are connected, but the sentinels have not made them voters yet.
+    private static final long JOIN_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+
     /// A replica that is silent for this long has lost its connection, because replicas answer a heartbeat every
     /// second.
     private static final long SILENCE_NS_MAX = TimeUnit.SECONDS.toNanos(5);
@@ -41,6 +44,9 @@ final class ServingChecks {
 
     /// The last time that a leader in strict mode had both enough replicas and its own append-only file. After a full
     /// resynchronization, the file must be rewritten first.
+    private volatile long connectedAtNs;
+
+    /// The last time that enough of these replicas were also voters.
     private volatile long completeAtNs;
 
     ServingChecks(
@@ -63,7 +69,8 @@ final class ServingChecks {
 
     /// Restarts the grace period in which a new leader's replicas can connect.
     void epochBegan() {
-        completeAtNs = nowNs();
+        connectedAtNs = nowNs();
+        completeAtNs = connectedAtNs;
     }
 
     void run() {
@@ -111,12 +118,15 @@ final class ServingChecks {
         long nowNs = nowNs();
         boolean isSavedHere = now.durability() == Durability.MEMORY
                 || member.data().journal().file().hasFile();
-        if (!now.isStrict()
-                || !member.isLeading()
-                || (isSavedHere && member.feeds().quorum().answering(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
+        boolean needsNone = !now.isStrict() || !member.isLeading();
+        var quorum = member.feeds().quorum();
+        if (needsNone || (isSavedHere && quorum.answeringFollowers(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
+            connectedAtNs = nowNs;
+        }
+        if (needsNone || (isSavedHere && quorum.answeringVoters(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
             completeAtNs = nowNs;
         }
-        setIf(ServingState.NO_QUORUM, nowNs - completeAtNs > LACK_NS_MAX);
+        setIf(ServingState.NO_QUORUM, nowNs - connectedAtNs > LACK_NS_MAX || nowNs - completeAtNs > JOIN_NS_MAX);
     }
 
     private void setIf(int restriction, boolean wanted) {
@@ -158,6 +168,7 @@ final class ServingChecks {
         if (member.data().state().is(ServingState.NO_QUORUM)) {
             return "too_few_replicas";
         }
-        return agreement.isReached() ? "ok" : "waiting_for_sentinels";
+        boolean lacksVoters = connectedAtNs - completeAtNs > LACK_NS_MAX;
+        return agreement.isReached() && !lacksVoters ? "ok" : "waiting_for_sentinels";
     }
 }

@@ -192,6 +192,24 @@ class StrictModeTest {
         assertFalse(master.status().getStrictWaiting());
     }
 
+    @Test
+    void writeWaitsUntilTheSentinelsMakeAConnectedReplicaAVoter() {
+        assertSentinelsAreRemembered();
+        agree(1, 1);
+        replica.confirmUntil(
+                "the master misses a voter", () -> !master.member.strictState().equals("ok"));
+        assertEquals("waiting_for_sentinels", master.member.strictState());
+        try (var writer = new TestClient(master.port)) {
+            writer.send("SET key value");
+            replica.awaitWrite("value");
+            replica.confirmDurable();
+            assertNoReply(writer);
+            agree(2, 1, replica.nodeId());
+            replica.confirmUntil("the write is acknowledged", writer::hasReply);
+            assertEquals("OK", writer.read());
+        }
+    }
+
     /// @param counted the replicas that the master may count
     private AgreeReply agree(long version, int strictReplicas, String... counted) {
         return master.member.agree(AgreeRequest.newBuilder()
