@@ -2,49 +2,69 @@ package io.redpoll.proto.bytes;
 
 import java.security.SecureRandom;
 
-/// A 64-bit hash of a key, with a random seed for each process, so that clients cannot choose colliding keys.
+/// A 64-bit hash of a key, with a random secret for each process, so that clients cannot choose colliding keys. Hashes
+/// differ between processes: never write a hash to disk.
 ///
-/// Follows the multiply-and-fold construction of wyhash (Wang Yi, public domain): each round multiplies 64 by 64 bits
-/// for 16 bytes of input, and combines both halves of the product by exclusive or. Every factor contains a secret.
-/// Otherwise an attacker could choose bytes that make the factor, and so the hash, zero. Hashes differ between
-/// processes: never write a hash to disk.
+/// The function is SipHash-1-3 (Aumasson and Bernstein, "SipHash: a fast short-input PRF"), as in Redis. A faster
+/// multiplicative hash is not enough: scan cursors show the leading bits of hashes, and a client could compute its
+/// secret from them. Libraries have SipHash only for bytes in the heap.
 public final class KeyHash {
     private static final SecureRandom SECRETS = new SecureRandom();
-    private static final long SEED = SECRETS.nextLong();
-    private static final long FACTOR = SECRETS.nextLong() | 1;
+    private static final long SECRET_LOW = SECRETS.nextLong();
+    private static final long SECRET_HIGH = SECRETS.nextLong();
+    private static final int FINAL_ROUNDS = 3;
 
     private KeyHash() {}
 
     public static long of(long address, int length) {
-        long hash = SEED;
-        long at = address;
-        int left = length;
-        while (left > 16) {
-            hash = fold(Memory.getLong(at) ^ FACTOR, Memory.getLong(at + 8) ^ hash);
-            at += 16;
-            left -= 16;
-        }
-        long low;
-        long high;
-        if (left >= 8) {
-            low = Memory.getLong(at);
-            high = Memory.getLong(at + left - 8);
-        } else if (left >= 4) {
-            low = Memory.getInt(at) & 0xffff_ffffL;
-            high = Memory.getInt(at + left - 4) & 0xffff_ffffL;
-        } else if (left > 0) {
-            low = (Memory.getByte(at) & 0xffL) << 16
-                    | (Memory.getByte(at + (left >> 1)) & 0xffL) << 8
-                    | (Memory.getByte(at + left - 1) & 0xffL);
-            high = 0;
-        } else {
-            low = 0;
-            high = 0;
-        }
-        return fold(FACTOR ^ length, fold(low ^ FACTOR, high ^ hash));
+        return of(address, length, SECRET_LOW, SECRET_HIGH);
     }
 
-    private static long fold(long one, long other) {
-        return (one * other) ^ Math.unsignedMultiplyHigh(one, other);
+    /// The round is written out twice, because a method for it would need an object for the four words of state.
+    static long of(long address, int length, long secretLow, long secretHigh) {
+        long v0 = secretLow ^ 0x736f6d6570736575L;
+        long v1 = secretHigh ^ 0x646f72616e646f6dL;
+        long v2 = secretLow ^ 0x6c7967656e657261L;
+        long v3 = secretHigh ^ 0x7465646279746573L;
+        long last = rest(address, length) | (long) length << 56;
+        for (long at = address, left = length; left >= 0; at += 8, left -= 8) {
+            long word = left >= 8 ? Memory.getLong(at) : last;
+            v3 ^= word;
+            v0 += v1;
+            v2 += v3;
+            v1 = Long.rotateLeft(v1, 13) ^ v0;
+            v3 = Long.rotateLeft(v3, 16) ^ v2;
+            v0 = Long.rotateLeft(v0, 32) + v3;
+            v2 += v1;
+            v1 = Long.rotateLeft(v1, 17) ^ v2;
+            v3 = Long.rotateLeft(v3, 21) ^ v0;
+            v2 = Long.rotateLeft(v2, 32);
+            v0 ^= word;
+        }
+        v2 ^= 0xff;
+        for (int round = 0; round < FINAL_ROUNDS; round++) {
+            v0 += v1;
+            v2 += v3;
+            v1 = Long.rotateLeft(v1, 13) ^ v0;
+            v3 = Long.rotateLeft(v3, 16) ^ v2;
+            v0 = Long.rotateLeft(v0, 32) + v3;
+            v2 += v1;
+            v1 = Long.rotateLeft(v1, 17) ^ v2;
+            v3 = Long.rotateLeft(v3, 21) ^ v0;
+            v2 = Long.rotateLeft(v2, 32);
+        }
+        return v0 ^ v1 ^ v2 ^ v3;
+    }
+
+    /// The 0 to 7 bytes after the last whole word, as a little-endian number.
+    private static long rest(long address, int length) {
+        if (length >= 8) {
+            return Memory.getLong(address + length - 8) >>> 8 >>> (56 - 8 * (length & 7));
+        }
+        long rest = 0;
+        for (int i = 0; i < length; i++) {
+            rest |= (Memory.getByte(address + i) & 0xffL) << (8 * i);
+        }
+        return rest;
     }
 }

@@ -7,9 +7,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyHashTest {
@@ -46,22 +46,23 @@ class KeyHashTest {
         }
     }
 
-    /// Uses the published constants of wyhash. If our hash used them as factors, then for a key that begins with such a
-    /// constant, the rest of the key would not affect the hash.
-    @Test
-    void keysThatHoldTheKnownConstantsDoNotCollide() {
-        for (long constant : new long[] {
-            0xa0761d6478bd642fL, 0xe7037ed1a0b428dbL, 0x8ebc6af09c88c6e3L, 0x589965cc75374cc3L, 0x2d358dccaa6c78a5L
-        }) {
-            var hashes = new HashSet<Long>();
-            Stream.iterate(0L, i -> i < 1000, i -> i + 1).forEach(i -> {
-                var key = Slice.of(new byte[16]);
-                Memory.putLong(key.address(), constant);
-                Memory.putLong(key.address() + 8, i);
-                hashes.add(key.hash());
-            });
-            assertEquals(1000, hashes.size());
+    /// The values are those of Python 3.11: `hash(bytes(range(length)))` with PYTHONHASHSEED=0.
+    @ParameterizedTest
+    @CsvSource({
+        "1, 68a914128e01e473",
+        "7, 2f098ab0c751325a",
+        "8, ead411e67ebe2eea",
+        "9, 75927f9d95124362",
+        "15, f30eb725bb91c9ea",
+        "16, 8972188433a5c5b7",
+        "31, 169739443111d49b"
+    })
+    void hashIsSipHash13(int length, String expected) {
+        var bytes = new byte[length];
+        for (int i = 0; i < length; i++) {
+            bytes[i] = (byte) i;
         }
+        assertEquals(expected, "%016x".formatted(KeyHash.of(Slice.of(bytes).address(), length, 0, 0)));
     }
 
     @Test
