@@ -136,6 +136,10 @@ public final class KeyspaceConfig {
         return ignoresEncodingLimits ? encodings.mostCompact() : encodings;
     }
 
+    public boolean ignoresEncodingLimits() {
+        return ignoresEncodingLimits;
+    }
+
     /// While this is on, values keep their compact encodings for as long as possible.
     public void ignoreEncodingLimits(boolean on) {
         ignoresEncodingLimits = on;
