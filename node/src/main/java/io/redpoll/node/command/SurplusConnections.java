@@ -33,13 +33,17 @@ public final class SurplusConnections {
     /// @param refusal refuses the connection unless it has ended or belongs to a peer by then; runs on
     ///     `loop`, possibly twice
     public void add(EventLoop loop, Runnable refusal) {
-        while (!refusals.offer(() -> loop.execute(refusal))) {
+        var timeout = loop.schedule(refusal, WAIT_MS_MAX, TimeUnit.MILLISECONDS);
+        Runnable displace = () -> {
+            timeout.cancel(false); // it would keep the connection in the heap
+            loop.execute(refusal);
+        };
+        while (!refusals.offer(displace)) {
             var oldest = refusals.poll();
             if (oldest != null) {
                 oldest.run();
             }
         }
-        loop.schedule(refusal, WAIT_MS_MAX, TimeUnit.MILLISECONDS);
     }
 
     /// Whether these first bytes of a connection are the handshake of a peer, which is sent in one piece.

@@ -11,6 +11,7 @@ import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.LeaderMessage;
 import io.redpoll.proto.rpc.Publication;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -58,6 +59,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
     /// When [#wakePeriodically()] should run next.
     private volatile long dueAtNs;
 
+    private volatile @Nullable Future<?> nextWake;
     private volatile boolean isClosed;
     private long timeoutNs;
 
@@ -245,7 +247,18 @@ final class GrpcReplica implements Replica, Feed.Transport {
             long leftNs = isStreaming ? feed.untilHeartbeatNs() : 0;
             long delayNs = leftNs > 0 ? leftNs : HEARTBEAT_NS;
             dueAtNs = data.time().nowNs() + delayNs;
-            loop.schedule(this::wakePeriodically, delayNs, TimeUnit.NANOSECONDS);
+            nextWake = loop.schedule(this::wakePeriodically, delayNs, TimeUnit.NANOSECONDS);
+        }
+        if (isClosed) {
+            cancelWake();
+        }
+    }
+
+    /// The task would keep the follower's request in the heap, which is not charged any more.
+    private void cancelWake() {
+        var pending = nextWake;
+        if (pending != null) {
+            pending.cancel(false);
         }
     }
 
@@ -294,6 +307,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
 
     private void close() {
         isClosed = true;
+        cancelWake();
         publications.close();
         var last = feed.close();
         feeds.remove(this);
