@@ -704,8 +704,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             close(); // the replica would mistake the message for a part of the stream
             return;
         }
-        boolean mayWait = !isGone && !session.isClosing();
-        if (mayWait && !replies.takesMore() && message.readableBytes() < REPLY_BYTES_MAX) {
+        if (isGone || session.isClosing()) {
+            message.release(); // nothing follows the last reply
+            return;
+        }
+        if (!replies.takesMore() && message.readableBytes() < REPLY_BYTES_MAX) {
             session.reply().append(message);
             flush();
             return;

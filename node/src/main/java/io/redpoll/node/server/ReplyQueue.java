@@ -22,6 +22,9 @@ final class ReplyQueue {
     /// With more unsent data than this, the client counts as slow.
     private static final int WAITING_BYTES_MAX = 64 * 1024;
 
+    /// The same for the number of replies that are held back, because each takes some heap, however short it is.
+    private static final int WAITING_REPLIES_MAX = 8;
+
     /// @param condition the condition that must be met before the bytes are sent; null for none
     private record Reply(ReplyGate.@Nullable Condition condition, ByteBuf bytes) {
         boolean mayLeave() {
@@ -57,7 +60,7 @@ final class ReplyQueue {
 
     /// Whether the client reads fast enough for more replies.
     boolean takesMore() {
-        return waitingBytes.get() < WAITING_BYTES_MAX && channel.isWritable();
+        return waitingBytes.get() < WAITING_BYTES_MAX && waiting.size() < WAITING_REPLIES_MAX && channel.isWritable();
     }
 
     /// Bytes of replies that are held back or not yet passed to the socket. From any thread.
@@ -107,7 +110,7 @@ final class ReplyQueue {
             } else {
                 waiting.remove();
                 waitingBytes.addAndGet(-held(next.bytes()));
-                channel.write(next.bytes(), channel.voidPromise());
+                socket.enqueue(next.bytes());
             }
         }
         if (any) {

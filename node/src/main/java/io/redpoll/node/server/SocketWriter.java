@@ -30,20 +30,23 @@ final class SocketWriter {
         writeDirectly(bytes);
         if (bytes.isReadable()) {
             enqueue(bytes);
+            channel.flush();
         } else {
             bytes.release();
         }
     }
 
+    /// Like [#write(ByteBuf)], but the bytes leave with the channel's next flush.
+    ///
     /// Netty limits its queue by bytes, but each short reply there keeps a whole buffer. So the channel also stops
     /// being writable if there are many, and further replies are collected in one buffer.
-    private void enqueue(ByteBuf bytes) {
+    void enqueue(ByteBuf bytes) {
         var queued = channel.unsafe().outboundBuffer();
         if (queued == null || queued.size() < QUEUED_BUFFERS_MAX) {
-            channel.writeAndFlush(bytes, channel.voidPromise());
+            channel.write(bytes, channel.voidPromise());
         } else {
             queued.setUserDefinedWritability(1, false);
-            channel.writeAndFlush(bytes).addListener(_ -> queued.setUserDefinedWritability(1, true));
+            channel.write(bytes).addListener(_ -> queued.setUserDefinedWritability(1, true));
         }
     }
 
