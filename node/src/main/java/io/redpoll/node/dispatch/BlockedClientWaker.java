@@ -177,10 +177,11 @@ final class BlockedClientWaker {
             invalidator.hold();
             try {
                 found = false;
+                long beganNs = System.nanoTime();
                 execution.run(call, waiting -> retry(wait, waiting), slot(wait), 0, 0, nowMs);
                 if (found) {
-                    wait.served(reply.take(), session.writtenPosition(), state.leadership());
-                    timer.served(wait.command(), call, wait.session(), wait.waitedNs());
+                    timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
+                    wait.served(reply.take(), session.writtenPosition(), state.leadership()); // frees the arguments
                 }
             } catch (CommandException e) {
                 fail(wait, e);

@@ -166,15 +166,16 @@ final class CommandTimer {
     }
 
     /// Records the latency of a command that was blocked or was moved to this thread, once it has been served. The call
-    /// itself is counted elsewhere; the time since it began is its waiting time.
+    /// itself is counted elsewhere.
     ///
     /// @param call the call, with its arguments
     /// @param session the client's session, which differs from the session of the call
-    void served(Command command, Call call, Session session, long waitedNs) {
+    /// @param tookNs how long it ran; as in Redis, the time for which it was blocked does not count
+    void served(Command command, Call call, Session session, long tookNs) {
         counters.enterEpoch();
-        counters.ofCommands.waited(command.id(), waitedNs, limits.tracks());
-        if (waitedNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.note(logs.slow, call, session, waitedNs / 1000, limits.slowMax());
+        counters.ofCommands.waited(command.id(), tookNs, limits.tracks());
+        if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
+            logs.note(logs.slow, call, session, tookNs / 1000, limits.slowMax());
         }
     }
 

@@ -39,7 +39,6 @@ final class KeyWait implements Waiting {
     private final int slot;
     private final int[] otherSlots;
     private final boolean muted;
-    private final long beganNs = System.nanoTime();
     private final List<KeyWaits.Entry> entries = new ArrayList<>(1);
     private final int requestBytes;
     private @Nullable ByteBuf request;
@@ -122,11 +121,6 @@ final class KeyWait implements Waiting {
 
     AwaitedKeys awaited() {
         return awaited;
-    }
-
-    /// How long the client has waited so far.
-    long waitedNs() {
-        return System.nanoTime() - beganNs;
     }
 
     int db() {
