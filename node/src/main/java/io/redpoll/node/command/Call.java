@@ -72,6 +72,7 @@ public final class Call implements Arguments {
     private Command command;
     private int recorded;
     private boolean recordsNothing;
+    private boolean isRecordComplete;
     private long secrets;
 
     /// When the reply buffer exceeds this size, [#reply()] checks the client's limits.
@@ -122,6 +123,7 @@ public final class Call implements Arguments {
             record.clear();
         }
         recordsNothing = false;
+        isRecordComplete = false;
         secrets = 0;
         replyMax = newSession.reply().size() + (long) REPLY_ON_LOOP_BYTES_MAX;
     }
@@ -145,6 +147,7 @@ public final class Call implements Arguments {
             record.clear();
         }
         recordsNothing = false;
+        isRecordComplete = false;
         secrets = 0;
         replyMax = newSession.reply().size() + (long) REPLY_ON_LOOP_BYTES_MAX;
     }
@@ -445,6 +448,15 @@ public final class Call implements Arguments {
     /// Leaves this call out of the journal, whatever it changed.
     public void journalNothing() {
         recordsNothing = true;
+    }
+
+    /// Declares that the call changes nothing more. If it fails from here on, it is journalled as if it had succeeded.
+    public void completeRecord() {
+        isRecordComplete = true;
+    }
+
+    public boolean isRecordComplete() {
+        return isRecordComplete;
     }
 
     /// How many commands [#journalAs] began.

@@ -6,6 +6,7 @@ import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyCommandWriter;
+import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.store.Access;
@@ -14,16 +15,22 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /// Writes the changes of commands to the journal: each command as a record, or all commands of a transaction as one.
 ///
 /// Used by one thread, with the locks of the slots that were changed still held.
 final class CommandJournaller {
+    private static final Logger LOG = Logger.getLogger(CommandJournaller.class.getName());
     private static final int NO_SLOT = Frame.NO_SLOT;
 
     /// The size limit for the journal record of one transaction or script. The record has to fit into one buffer, and
     /// replicas and files need memory for all of it.
     private static final long GROUP_BYTES_MAX = 512L << 20;
+
+    /// A buffer that has just doubled, its transaction, and the journal.
+    private static final int COPIES_OF_A_RECORD = 6;
 
     private final Journal journal;
     private final long groupBytesMax;
@@ -58,14 +65,16 @@ final class CommandJournaller {
             var record = call.record();
             return append(db, slot, call.recorded(), record.address(), record.size());
         }
-        boolean isRenamed = call.command().isRenamed();
-        if (address != 0 && !isRenamed) {
-            return append(db, slot, 1, address, length);
-        }
+        return address == 0 || call.command().isRenamed()
+                ? recordArguments(call, db, slot)
+                : append(db, slot, 1, address, length);
+    }
+
+    private long recordArguments(Call call, int db, int slot) {
         text.clear();
         text.array(call.count());
         for (int i = 0; i < call.count(); i++) {
-            if (i == 0 && isRenamed) {
+            if (i == 0 && call.command().isRenamed()) {
                 text.bulk(call.command().originalName());
             } else {
                 text.bulk(call.at(i));
@@ -74,20 +83,39 @@ final class CommandJournaller {
         return appendText(db, slot, 1);
     }
 
-    /// Records the current state of a key: a DEL, then the commands that rebuild it.
+    /// Records the current state of the keys of a call that has failed half-way: for each a DEL, then the commands that
+    /// rebuild it. If there is no memory for that, the call is recorded as it was sent.
     ///
-    /// @param access must have the key's database selected
+    /// @param access must have the keys' database selected
     /// @return the same as [#record]
-    long recordKey(int db, Slice key, Access access) {
+    long recordKeys(Call call, KeyPositions keys, int db, int slot, Access access) {
         if (!journal.isActive()) {
             return 0;
         }
-        text.clear();
-        text.array(2);
-        text.bulk(JournalKeywords.DEL);
-        text.bulk(key);
-        access.keys().show(key, new KeyCommandWriter(text));
-        return appendText(db, key.slot(), 2);
+        var copy = new RespWriter(ByteBufAllocator.DEFAULT);
+        try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            copy.checkGrowth(bytes -> {
+                if (group.size() + bytes > groupBytesMax || !room.tryRenew(COPIES_OF_A_RECORD * bytes)) {
+                    throw CommandException.NEEDS_TOO_MUCH;
+                }
+            });
+            for (int i = 0; i < keys.count(); i++) {
+                var key = call.at(keys.at(i));
+                copy.array(2);
+                copy.bulk(JournalKeywords.DEL);
+                copy.bulk(key);
+                access.keys().show(key, new KeyCommandWriter(copy));
+            }
+            return append(db, slot, 2, copy.address(), copy.size());
+        } catch (CommandException tooLarge) {
+            LOG.log(
+                    Level.SEVERE,
+                    "Command {0} has failed half-way, and its keys are too large to be copied to the journal. Replicas and the append-only file may have other values for them, until a full resynchronization and BGREWRITEAOF",
+                    call.command());
+            return recordArguments(call, db, slot);
+        } finally {
+            copy.release();
+        }
     }
 
     /// Records that a key was removed, by expiry or eviction.

@@ -187,8 +187,9 @@ final class Execution implements KeyChangeListener {
         }
         if (command.isWrite && (access.changes() > 0 || changedMore || failure == CommandException.INTERNAL)) {
             changedMore = false;
-            long position =
-                    failure == null ? recorder.record(call, session.db(), slot, start, length) : recordKeys(call, slot);
+            long position = failure == null || call.isRecordComplete()
+                    ? recorder.record(call, session.db(), slot, start, length)
+                    : recordKeys(call, slot);
             if (position > 0) {
                 session.writtenPosition(position);
             }
@@ -245,11 +246,7 @@ final class Execution implements KeyChangeListener {
         if (positions.count() == 0) {
             return recorder.record(call, db, slot, 0, 0);
         }
-        long position = 0;
-        for (int i = 0; i < positions.count(); i++) {
-            position = recorder.recordKey(db, call.at(positions.at(i)), access);
-        }
-        return position;
+        return recorder.recordKeys(call, positions, db, slot, access);
     }
 
     /// Notes that the command in progress has changed something other than keys.

@@ -102,6 +102,7 @@ public final class StreamReadCommands implements Family {
         if (found > 0) {
             end(call, mark, found);
         } else if (reading.timeoutMs != NO_BLOCK && call.mayWait()) {
+            call.completeRecord(); // it may have created consumers, and the wait can be refused
             call.control()
                     .await(
                             call,

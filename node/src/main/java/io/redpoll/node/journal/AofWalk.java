@@ -387,7 +387,8 @@ final class AofWalk {
     }
 
     /// Whether the batch has a cut line that was read as part of a record. A batch that was cut off announces bytes
-    /// that are missing, so a damaged length in it would otherwise make all later batches look like one torn record.
+    /// that are missing, so a damaged length in it would otherwise make all later batches look like one torn
+    /// record.
     private boolean hidesCutLine(long tornAt) {
         var prefix = Annotation.cutPrefix(crc);
         for (long at = bytesAt; at + prefix.length() <= size; at++) {

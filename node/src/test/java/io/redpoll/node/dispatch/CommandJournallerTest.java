@@ -3,23 +3,29 @@ package io.redpoll.node.dispatch;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CommandJournallerTest {
     private final Slab slab = new Slab(1L << 34);
@@ -60,5 +66,24 @@ class CommandJournallerTest {
         assertEquals(
                 CommandException.TRANSACTION_TOO_LONG,
                 assertThrows(CommandException.class, () -> recorder.requireRoom(set("v".repeat(600)))));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4000000, true", "1500000, false"})
+    void keysOfAFailedCommandAreCopiedOnlyIfTheyFit(long recordBytesMax, boolean fits) {
+        journal.activate();
+        int valueBytes = 2_000_000;
+        var call = set("v");
+        var keys = new KeyPositions();
+        call.command().findKeys(call, keys);
+        call.data().begin(0, 0);
+        keyspace.locks().lock(call.at(1).slot());
+        call.strings().set(call.at(1), Slice.of("v".repeat(valueBytes)), Strings.NO_EXPIRY, Event.SET);
+
+        long end = new CommandJournaller(journal, recordBytesMax).recordKeys(call, keys, 0, 1, call.data());
+        keyspace.locks().unlock(call.at(1).slot());
+
+        assertTrue(end > 0);
+        assertEquals(fits, end > valueBytes);
     }
 }

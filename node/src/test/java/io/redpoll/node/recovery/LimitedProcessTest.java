@@ -2,6 +2,7 @@ package io.redpoll.node.recovery;
 
 import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
@@ -93,6 +94,64 @@ class LimitedProcessTest {
             connect().sendInline("GET large\r\nQUIT");
             Await.info(client, "commandstats", "cmdstat_get:calls=" + i + ",");
         }
+    }
+
+    @Test
+    void messagesForClientsThatHaveQuitAreDropped() throws IOException {
+        client.ask("SETRANGE large 9000000 x");
+        var target = connect();
+        target.ask("HELLO 3");
+        client.ask(
+                "CLIENT TRACKING ON BCAST REDIRECT " + target.ask("CLIENT ID").substring(1));
+        target.sendInline("GET large\r\nQUIT");
+        Await.info(client, "commandstats", "cmdstat_quit:calls=1,");
+
+        client.ask("SET k 1");
+
+        target.skip();
+        assertEquals("+OK", target.read());
+        assertEquals("(closed)", target.read());
+    }
+
+    @Test
+    void messagesThatWaitForAReplicaAreCollected() throws IOException {
+        client.ask("CLIENT STRICT off");
+        for (int i = 0; i < 400; i++) {
+            connect().ask("SUBSCRIBE channel");
+        }
+        assertEquals("+OK", client.ask("CONFIG SET replication-mode strict"));
+
+        for (int i = 0; i < 2_000; i++) {
+            assertEquals(":400", client.ask("PUBLISH channel x"));
+        }
+    }
+
+    @Test
+    void blockedCommandWithALargeRequestGetsIntoTheSlowLog() throws IOException {
+        client.ask("CONFIG SET slowlog-log-slower-than 0");
+        var blocked = connect();
+        blocked.send("BLPOP list" + (" " + "k".repeat(50_000)).repeat(100) + " 0");
+        Await.info(client, "clients", "blocked_clients:1");
+
+        client.ask("RPUSH list x");
+
+        assertEquals("[$list, $x]", blocked.read());
+        assertTrue(client.ask("SLOWLOG GET").contains("$BLPOP, $list"));
+    }
+
+    @Test
+    void refusedWaitOfANewConsumerDoesNotCopyItsStream() throws IOException {
+        var key = "k".repeat(100_000);
+        client.ask("EVAL \"for i = 1, 20000 do redis.call('XADD', 's', i, 'f', 'v') end\" 0");
+        client.ask("XGROUP CREATE s g $");
+        client.ask("RENAME s " + key);
+        long before = client.info("master_repl_offset");
+
+        var reply = client.ask("XREADGROUP GROUP g new BLOCK 10 STREAMS " + key + " >");
+
+        assertTrue(reply.startsWith("-ERR"), reply);
+        assertTrue(client.info("master_repl_offset") - before < 2L * key.length());
+        assertFalse(node.log().contains("half-way"));
     }
 
     @ParameterizedTest
