@@ -69,18 +69,22 @@ final class Operations {
         throw run.error("loop in settable");
     }
 
+    /// The operands also stay on the stack below the call. The caller's Java variables may keep them alive, so their
+    /// memory must count even if the handler clears its parameters.
     static @Nullable Object callHandler(LuaRun run, Object handler, @Nullable Object a, @Nullable Object b) {
         var coroutine = run.current;
         int at = coroutine.top;
-        coroutine.reserve(3);
+        coroutine.reserve(5);
         var stack = coroutine.stack;
-        stack[at] = handler;
-        stack[at + 1] = a;
-        stack[at + 2] = b;
-        coroutine.top = at + 3;
-        Interpreter.call(run, coroutine, at, 1);
+        stack[at] = a;
+        stack[at + 1] = b;
+        stack[at + 2] = handler;
+        stack[at + 3] = a;
+        stack[at + 4] = b;
+        coroutine.top = at + 5;
+        Interpreter.call(run, coroutine, at + 2, 1);
         coroutine.top = at;
-        return coroutine.stack[at];
+        return coroutine.stack[at + 2];
     }
 
     static @Nullable Object callHandler(LuaRun run, Object handler, @Nullable Object a) {

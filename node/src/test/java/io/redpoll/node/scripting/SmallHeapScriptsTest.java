@@ -62,6 +62,26 @@ class SmallHeapScriptsTest {
                 return 1"""));
     }
 
+    @Test
+    void operandsOfAMetamethodCountUntilItReturns() throws IOException {
+        var reply = eval("""
+                local mt, depth, clear, step = {}, 0
+                local other = setmetatable({}, mt)
+                mt.__le = function(a, b) a = nil clear() step() return true end
+                local function make() return setmetatable({string.rep('x', 250000)}, mt) end
+                step = function()
+                    depth = depth + 1
+                    if depth > 80 then return end
+                    local x = make()
+                    do local a, b, c, d, e, f, g = 0, 0, 0, 0, 0, 0, 0 end
+                    clear = function() x = nil end
+                    local _ = x <= other
+                end
+                step()
+                return 1""");
+        assertTrue(reply.contains("not enough memory"), reply);
+    }
+
     /// A library with a function of the same name.
     private static String library(String name, String variables, String body) {
         return "#!lua name=%s\n%s redis.register_function('%s', function() %s end)"
