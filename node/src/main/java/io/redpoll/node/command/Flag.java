@@ -42,7 +42,7 @@ public enum Flag {
     /// Refused between MULTI and EXEC. Not for data commands: a transaction may hold any of them.
     NO_MULTI("no_multi"),
     /// Waits for the sentinels, so it must not run while keys are locked: not in a script, and in a transaction only
-    /// with other cluster commands. COMMAND INFO does not show this flag.
+    /// with cluster commands that use no keys. COMMAND INFO does not show this flag.
     CHANGES_CLUSTER(""),
     /// The command may be called without keys.
     NO_MANDATORY_KEYS("no_mandatory_keys");

@@ -101,14 +101,18 @@ public final class Transaction {
         needsConnection |=
                 command.has(Flag.NOSCRIPT) && !command.isRead && !command.isWrite && command.group() != Group.SCRIPTING;
         changesCluster |= command.has(Flag.CHANGES_CLUSTER);
-        hasOtherCommands |= command.group() != Group.CLUSTER;
+        hasOtherCommands |= !isAboutTopology(command);
     }
 
     /// Whether a command may be queued together with the earlier ones: see [Flag#CHANGES_CLUSTER].
     public boolean accepts(Command command) {
+        return isAboutTopology(command) ? !(hasOtherCommands && command.has(Flag.CHANGES_CLUSTER)) : !changesCluster;
+    }
+
+    /// Whether it is a cluster command for which EXEC locks no slot.
+    private static boolean isAboutTopology(Command command) {
         return command.group() == Group.CLUSTER
-                ? !(hasOtherCommands && command.has(Flag.CHANGES_CLUSTER))
-                : !changesCluster;
+                && !(command.isWrite || command.isRead || command.hasKeys() || command.looksElsewhere);
     }
 
     /// Copies a request's bytes (RESP) after those queued before.

@@ -1,5 +1,7 @@
 package io.redpoll.node.cluster;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /// Commands that change the cluster, in transactions and scripts.
 class ClusterTransactionsTest {
-    private static final String MIXED = "-ERR A transaction that changes the cluster may contain only CLUSTER commands";
+    private static final String MIXED = "-ERR A transaction that changes the cluster may contain only CLUSTER commands that use no keys";
 
     private final Node node = TestServers.start("--cluster-enabled", "yes");
     private final RespClient client = new RespClient(node.port());
@@ -39,12 +41,13 @@ class ClusterTransactionsTest {
         assertTrue(client.ask("CLUSTER INFO").contains("cluster_slots_assigned:1\\r"));
     }
 
-    @Test
-    void aChangeAndOtherCommandsAreRefusedInBothOrders() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"DBSIZE", "CLUSTER FLUSHSLOT 1"})
+    void aChangeAndOtherCommandsAreRefusedInBothOrders(String other) throws IOException {
         queue("CLUSTER ADDSLOTS 7");
-        assertEquals(MIXED, client.ask("DBSIZE"));
+        assertEquals(MIXED, client.ask(other));
         assertTrue(client.ask("EXEC").startsWith("-EXECABORT"));
-        queue("DBSIZE");
+        queue(other);
         assertEquals(MIXED, client.ask("CLUSTER ADDSLOTS 7"));
         assertTrue(client.ask("EXEC").startsWith("-EXECABORT"));
         assertTrue(client.ask("CLUSTER INFO").contains("cluster_slots_assigned:0"));
