@@ -51,6 +51,14 @@ public final class Sessions {
         sessionOfId.remove(session.id());
     }
 
+    /// Closes a client from any thread. Its messages are dropped at once, because the budget cannot find it any more,
+    /// and its event loop may be busy.
+    public void kill(Session session) {
+        remove(session);
+        session.mailbox().discard();
+        session.connection().close();
+    }
+
     public SurplusConnections surplus() {
         return surplus;
     }

@@ -351,8 +351,7 @@ public final class UserChanges {
             if (client == caller) {
                 client.closing();
             } else {
-                sessions.remove(client);
-                client.connection().close();
+                sessions.kill(client);
             }
         }
     }

@@ -197,8 +197,7 @@ public final class ClientCommands implements Family {
         if (session == caller) {
             session.closing();
         } else {
-            sessions.remove(session);
-            session.connection().close();
+            sessions.kill(session);
         }
     }
 

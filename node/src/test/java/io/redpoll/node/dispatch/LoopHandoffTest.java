@@ -95,6 +95,22 @@ class LoopHandoffTest {
     }
 
     @Test
+    void killedClientKeepsNoMessagesWhileItsScriptRuns() throws IOException {
+        slow.ask("HELLO 3");
+        var id = slow.ask("CLIENT ID").substring(1);
+        slow.ask("SUBSCRIBE news");
+        begin(slow, SCRIPT + "k end");
+        other.ask("CLIENT KILL ID " + id);
+        long before = other.info("mem_heap_clients");
+
+        other.ask("PUBLISH news " + "x".repeat(1_000_000));
+
+        long grown = other.info("mem_heap_clients") - before;
+        listener.ask("SUBSCRIBE end");
+        assertTrue(grown < 500_000, grown + " bytes");
+    }
+
+    @Test
     void halfClosedConnectionGetsItsReply() throws IOException {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), node.port());
                 var client = new RespClient(socket)) {
