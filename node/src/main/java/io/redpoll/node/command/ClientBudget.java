@@ -110,7 +110,7 @@ public final class ClientBudget {
     public static long of(Session session) {
         return withoutOutput(session)
                 + session.reply().capacity()
-                + session.connection().outputBytes();
+                + session.connection().outputCapacity();
     }
 
     private static long withoutOutput(Session session) {
@@ -131,7 +131,7 @@ public final class ClientBudget {
         if (!session.isReplica()) {
             return of(session);
         }
-        long bytes = withoutOutput(session) + Math.max(0, session.connection().outputBytes() - STREAM_BYTES_MAX);
+        long bytes = withoutOutput(session) + Math.max(0, session.connection().outputCapacity() - STREAM_BYTES_MAX);
         return bytes > REPLICA_BYTES_MAX ? bytes : 0;
     }
 
@@ -286,8 +286,23 @@ public final class ClientBudget {
         if (!hasRoom(0) || MemoryCeiling.PROCESS.isNear()) {
             closeLargest(buffersMax(ofAll()), true);
         }
+        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES)
+                && PlatformDependent.usedDirectMemory() > limits.clientBuffersMax()) {
+            closeAllWithBuffers();
+        }
         if (MemoryCeiling.isFilledBySockets()) {
             resetFullestSockets();
+        }
+    }
+
+    /// One small buffer keeps a whole chunk of Netty's pool in memory, so the clients can cause far more than they
+    /// hold. Which of them do is not known.
+    private synchronized void closeAllWithBuffers() {
+        for (var session : sessions.all()) {
+            long bytes = counted(session);
+            if (bytes > SESSION_BYTES + session.heldBytes()) {
+                close(new Holder(session, bytes));
+            }
         }
     }
 
@@ -348,8 +363,6 @@ public final class ClientBudget {
                 new Object[] {session.connection(), Long.toString(holder.bytes())});
         leaving.add(session);
         sessions.evicted();
-        sessions.remove(session);
-        session.mailbox().discard();
-        session.connection().close();
+        sessions.kill(session);
     }
 }

@@ -56,6 +56,11 @@ public interface Connection {
     /// Bytes of output that the client has not read yet.
     long outputBytes();
 
+    /// The memory of the buffers with that output, including their unused and their sent parts. From any thread.
+    default long outputCapacity() {
+        return outputBytes();
+    }
+
     /// Whether a reply may have this many bytes. If not, the connection is closed. From any thread.
     default boolean takesReply(long bytes) {
         return true;

@@ -77,7 +77,8 @@ final class TransactionDispatcher {
             return;
         }
         if (!transaction.accepts(command)) {
-            throw CommandException.error("A transaction that changes the cluster may contain only CLUSTER commands that use no keys");
+            throw CommandException.error(
+                    "A transaction that changes the cluster may contain only CLUSTER commands that use no keys");
         }
         transaction.note(command, command.mayWrite(outer));
         if (requests.isInline(request)) {

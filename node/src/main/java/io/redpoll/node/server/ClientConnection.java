@@ -828,6 +828,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         return replies.waitingBytes() + (outbound == null ? 0 : outbound.totalPendingWriteBytes());
     }
 
+    @Override
+    public long outputCapacity() {
+        return replies.capacity();
+    }
+
     /// Checks the hard limit of `client-output-buffer-limit` and the clients' memory budget. The soft limit is not
     /// checked here, because it applies only to replies that were already sent.
     @Override

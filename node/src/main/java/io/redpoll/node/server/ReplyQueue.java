@@ -40,6 +40,9 @@ final class ReplyQueue {
     /// The size of the buffers in `waiting`. Changed by the event loop only.
     private final AtomicLong waitingBytes = new AtomicLong();
 
+    /// The rest of the large buffers: their unused and their sent parts. Changed by the event loop only.
+    private final AtomicLong spareBytes = new AtomicLong();
+
     private boolean isPieceLeaving;
 
     /// The condition with which a callback is registered; null if there is none.
@@ -68,6 +71,11 @@ final class ReplyQueue {
         return waitingBytes.get();
     }
 
+    /// The memory of all buffers with unsent replies, also of those in Netty's queue. From any thread.
+    long capacity() {
+        return waitingBytes.get() + spareBytes.get() + socket.capacity();
+    }
+
     /// Sends a reply after all earlier ones.
     ///
     /// @param bytes the reply; the queue releases the buffer
@@ -83,6 +91,9 @@ final class ReplyQueue {
             return;
         }
         waitingBytes.addAndGet(held(bytes));
+        if (isLarge(bytes)) {
+            spareBytes.addAndGet(bytes.capacity() - held(bytes));
+        }
         waiting.add(new Reply(condition, bytes));
         sendWaiting();
     }
@@ -133,6 +144,7 @@ final class ReplyQueue {
         int length = Math.min(PIECE_BYTES, bytes.readableBytes());
         var piece = bytes.readRetainedSlice(length);
         waitingBytes.addAndGet(-length);
+        spareBytes.addAndGet(length);
         isPieceLeaving = true;
         boolean isLast = !bytes.isReadable();
         if (isLast) {
@@ -141,6 +153,7 @@ final class ReplyQueue {
         channel.write(piece).addListener(done -> {
             isPieceLeaving = false;
             if (isLast) {
+                spareBytes.addAndGet(isClosed ? 0 : -bytes.capacity());
                 Thread.startVirtualThread(bytes::release);
             }
             if (!isClosed) {
@@ -160,5 +173,6 @@ final class ReplyQueue {
         waiting.forEach(reply -> reply.bytes().release());
         waiting.clear();
         waitingBytes.set(0);
+        spareBytes.set(0);
     }
 }

@@ -18,6 +18,9 @@ final class SocketWriter {
     /// Null if all bytes must go through Netty.
     private final @Nullable Socket socket;
 
+    /// The capacity of the largest buffer since Netty's queue was last empty. Other threads may read an outdated value.
+    private int largestQueuedBytes;
+
     /// @param channel a channel that has its TLS handler already, if it is encrypted
     SocketWriter(Channel channel) {
         this.channel = channel;
@@ -42,12 +45,23 @@ final class SocketWriter {
     /// being writable if there are many, and further replies are collected in one buffer.
     void enqueue(ByteBuf bytes) {
         var queued = channel.unsafe().outboundBuffer();
+        boolean isFirst = queued == null || queued.totalPendingWriteBytes() == 0;
+        largestQueuedBytes = Math.max(isFirst ? 0 : largestQueuedBytes, bytes.capacity());
         if (queued == null || queued.size() < QUEUED_BUFFERS_MAX) {
             channel.write(bytes, channel.voidPromise());
         } else {
             queued.setUserDefinedWritability(1, false);
             channel.write(bytes).addListener(_ -> queued.setUserDefinedWritability(1, true));
         }
+    }
+
+    /// An estimate of the memory in Netty's queue, which itself counts only the unsent bytes. From any thread.
+    long capacity() {
+        var queued = channel.unsafe().outboundBuffer();
+        if (queued == null) {
+            return 0;
+        }
+        return Math.max(queued.totalPendingWriteBytes(), (long) queued.size() * largestQueuedBytes);
     }
 
     /// Consumes as many bytes as the socket accepts now.

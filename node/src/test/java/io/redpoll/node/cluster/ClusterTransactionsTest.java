@@ -1,7 +1,5 @@
 package io.redpoll.node.cluster;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,10 +9,13 @@ import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Commands that change the cluster, in transactions and scripts.
 class ClusterTransactionsTest {
-    private static final String MIXED = "-ERR A transaction that changes the cluster may contain only CLUSTER commands that use no keys";
+    private static final String MIXED =
+            "-ERR A transaction that changes the cluster may contain only CLUSTER commands that use no keys";
 
     private final Node node = TestServers.start("--cluster-enabled", "yes");
     private final RespClient client = new RespClient(node.port());

@@ -97,6 +97,26 @@ class LimitedProcessTest {
     }
 
     @Test
+    void unreadReplyCountsWithItsWholeBuffer() throws IOException {
+        client.ask("SETRANGE large 9000000 x");
+        var slow = connect();
+        var id = slow.ask("CLIENT ID").substring(1);
+
+        slow.send("GET large");
+
+        Await.until("a part of the reply is sent", () -> {
+            long unsent = field(client.ask("CLIENT LIST ID " + id), "omem");
+            return unsent > 0 && unsent < 8_900_000;
+        });
+        var line = client.ask("CLIENT LIST ID " + id);
+        assertTrue(field(line, "tot-mem") > 9_000_000, line);
+    }
+
+    private static long field(String line, String name) {
+        return Long.parseLong(line.replaceFirst("(?s).* " + name + "=(\\d+).*", "$1"));
+    }
+
+    @Test
     void messagesForClientsThatHaveQuitAreDropped() throws IOException {
         client.ask("SETRANGE large 9000000 x");
         var target = connect();
