@@ -28,10 +28,15 @@ public final class GrpcFrames {
 
     /// Begins a call, to which the next frames belong.
     public GrpcFrames call(String method) {
+        return request("POST", "/" + method);
+    }
+
+    /// Opens a stream with any HTTP request.
+    public GrpcFrames request(String httpMethod, String path) {
         stream += stream == 0 ? 1 : 2;
-        var headers = header(":method", "POST")
+        var headers = header(":method", httpMethod)
                 + header(":scheme", "http")
-                + header(":path", "/" + method)
+                + header(":path", path)
                 + header("content-type", "application/grpc")
                 + header("te", "trailers");
         frame(HEADERS, END_HEADERS, headers.getBytes(StandardCharsets.US_ASCII));

@@ -7,7 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Charges each call to its connection as soon as its headers are read, and runs the calls on virtual threads.
+/// Runs the calls on virtual threads, and releases the charge that [InboundFrames] has made for each when it ends.
 final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     /// The connection whose frame the current event loop gives to gRPC.
     static final ScopedValue<PeerMemory.Usage> READING = ScopedValue.newInstance();
@@ -28,7 +28,6 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     @Override
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
         var usage = READING.get();
-        usage.charge(PeerMemory.CALL_BYTES, 0);
         if (threadCount.get() > threadsMax) {
             usage.evict();
         }
