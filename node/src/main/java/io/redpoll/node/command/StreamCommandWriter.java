@@ -120,9 +120,10 @@ final class StreamCommandWriter {
         }
     }
 
-    /// FORCE makes the entry pending although no consumer had it before. XCLAIM ignores entries that were deleted.
+    /// FORCE makes the entry pending although no consumer had it before. Given twice, it does so even if the entry was
+    /// deleted from the stream. Redis accepts that, and skips such an entry.
     private static void claim(Slice key, StreamGroup group, Slice consumer, PendingEntries pending, RespWriter text) {
-        text.array(12);
+        text.array(13);
         text.bulk(XCLAIM);
         text.bulk(key);
         text.bulk(group.name());
@@ -134,6 +135,7 @@ final class StreamCommandWriter {
         text.bulk("RETRYCOUNT");
         text.bulk(pending.count());
         text.bulk("JUSTID");
+        text.bulk("FORCE");
         text.bulk("FORCE");
     }
 }

@@ -170,6 +170,12 @@ public final class StreamPendingCommands implements Family {
     private static boolean claim(
             Call call, Streams stream, StreamGroup group, StreamDelivery delivery, Claim asked, StreamId id) {
         var pending = stream.groups().find(group, id);
+        if (asked.isFromSnapshot) {
+            var consumer = delivery.consumer();
+            consumer.active(stream.nowMs());
+            stream.groups().deliver(group, consumer, id.ms(), id.seq(), asked.deliveredMs, asked.retryCount);
+            return false; // nobody reads the reply, and the call is journalled as it is
+        }
         if (!stream.has(id)) {
             if (pending != null) {
                 forget(stream, group, delivery, id, pending.deliveredMs(), pending.count());
@@ -232,6 +238,10 @@ public final class StreamPendingCommands implements Family {
         private long deliveredMs;
         private long retryCount = NONE;
         private boolean force;
+
+        /// Whether FORCE was given twice by a server: the entry becomes pending even if the stream does not have it.
+        private boolean isFromSnapshot;
+
         private boolean justId;
         private StreamId lastId = StreamId.MIN;
 
@@ -249,6 +259,7 @@ public final class StreamPendingCommands implements Family {
             while (options.next()) {
                 var word = options.current();
                 if (options.is("FORCE")) {
+                    isFromSnapshot = force && retryCount != NONE && call.isFromServer();
                     force = true;
                 } else if (options.is("JUSTID")) {
                     justId = true;
