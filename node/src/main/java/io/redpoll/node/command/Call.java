@@ -255,8 +255,14 @@ public final class Call implements Arguments {
     /// Whether another server, or this one before a restart, has accepted the command already. Limits that depend
     /// on the configuration do not apply to it.
     public boolean isFromServer() {
+        return mustRun() || isFromSlotMigration();
+    }
+
+    /// Whether the command comes from the master or a file, so that a lack of memory cannot refuse it. A slot
+    /// migration can be refused: it fails, and the source keeps the keys.
+    public boolean mustRun() {
         var caller = session.ofCaller().caller();
-        return caller == Caller.MASTER || caller == Caller.REPLAY || isFromSlotMigration();
+        return caller == Caller.MASTER || caller == Caller.REPLAY;
     }
 
     private boolean isFromSlotMigration() {
@@ -426,7 +432,7 @@ public final class Call implements Arguments {
     /// @param bytes the size of the data that the call will add
     /// @throws CommandException if there is not enough memory
     public void requireMemory(long bytes) {
-        if ((!isFromServer() || isFromSlotMigration()) && !control.hasRoom(bytes)) {
+        if (!mustRun() && !control.hasRoom(bytes)) {
             throw CommandException.OUT_OF_MEMORY;
         }
         memory.reserve(bytes);

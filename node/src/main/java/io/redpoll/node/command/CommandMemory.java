@@ -55,7 +55,7 @@ public final class CommandMemory {
         reserveHeap(overhead);
         if (call.command().isWrite) {
             long bytes = requestBytes > 0 ? requestBytes : call.bytesFrom(0);
-            if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.isFromServer()) {
+            if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.mustRun()) {
                 requireShortKeys();
             }
             reserve(call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : bytes);
@@ -76,7 +76,7 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if the process has no room
     public void reserve(long bytes) {
-        if (call.isFromServer()) {
+        if (call.mustRun()) {
             awaitRoom(bytes);
         } else if (bytes > UNRESERVED_BYTES_MAX) {
             var ceiling = MemoryCeiling.PROCESS;
@@ -93,7 +93,7 @@ public final class CommandMemory {
 
     /// Like [#reserve(long)], in the heap.
     public void reserveHeap(long bytes) {
-        if (bytes > UNRESERVED_HEAP_BYTES_MAX && !call.isFromServer()) {
+        if (bytes > UNRESERVED_HEAP_BYTES_MAX && !call.mustRun()) {
             acquire(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
         }
     }
@@ -104,7 +104,7 @@ public final class CommandMemory {
     public void require(long bytes) {
         var ceiling = MemoryCeiling.PROCESS;
         long room = bytes > UNRESERVED_BYTES_MAX ? ceiling.unreservedBytes() + reservedBytes : ceiling.roomBytes();
-        if (bytes > room && !call.isFromServer()) {
+        if (bytes > room && !call.mustRun()) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }
@@ -112,7 +112,7 @@ public final class CommandMemory {
     /// Like [#require(long)], for each element of a temporary result. A small result always fits.
     public void requireForResult(long bytes) {
         resultBytes += ARGUMENT_BYTES + bytes;
-        if (call.isFromServer()) {
+        if (call.mustRun()) {
             awaitRoom(bytes);
         } else if (resultBytes > UNRESERVED_BYTES_MAX) {
             if (!LargeResults.OF_PROCESS.mayGrow()) {

@@ -419,12 +419,12 @@ public final class StringCommands implements Family {
     /// Refuses a string length that does not fit into `maxmemory` or into the process. Even a short command such as
     /// SETBIT can ask for a huge string.
     static void requireMemory(Call call, long length) {
-        if (!call.data().isWithinLimit(length) && !call.isFromServer()) {
+        if (!call.data().isWithinLimit(length) && !call.mustRun()) {
             throw STRING_TOO_LONG;
         }
         if (length > GAP_CHECKED_BYTES) {
             long added = length - call.strings().length(call.at(1));
-            if (added > 0 && !call.isFromServer() && !call.control().isBelowCeiling(added)) {
+            if (added > 0 && !call.mustRun() && !call.control().isBelowCeiling(added)) {
                 throw CommandException.OUT_OF_MEMORY;
             }
             call.memory().reserve(added);

@@ -205,7 +205,7 @@ public final class DumpCommands implements Family {
 
     private static void reserveValue(Call call, ValueSize size, Slice payload) {
         call.expectBytes(size.bytes());
-        if (!call.isFromServer() && !call.control().isBelowCeiling(size.bytes())) {
+        if (!call.mustRun() && !call.control().isBelowCeiling(size.bytes())) {
             throw CommandException.OUT_OF_MEMORY;
         }
         call.memory().reserve(size.bytes() - payload.length()); // every write has room to store its arguments

@@ -225,7 +225,7 @@ public final class FunctionCommands implements Family {
         }
         call.expect(Long.MAX_VALUE); // a library's text is a program, and may take long
         var library = load(call.at(call.count() - 1).toBytes(textBytesMax(call)), call.isFromServer());
-        if (!call.isFromServer()) {
+        if (!call.mustRun()) {
             Functions.requireRoom(Functions.heapBytes(library)); // it is not charged while the command waits for locks
         }
         boolean replaces = mayReplace;
@@ -237,7 +237,7 @@ public final class FunctionCommands implements Family {
     }
 
     private void add(Call call, FunctionLibrary library, boolean mayReplace) {
-        if (!call.isFromServer()) {
+        if (!call.mustRun()) {
             functions.requireRoomFor(List.of(library), false);
         }
         functions.add(library, mayReplace);
@@ -344,7 +344,7 @@ public final class FunctionCommands implements Family {
             var library = load(text.toBytes(textBytesMax(call)), call.isFromServer());
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
-            if (!call.isFromServer()) {
+            if (!call.mustRun()) {
                 Functions.requireRoom(heapBytes[0]);
             }
         });
@@ -352,7 +352,7 @@ public final class FunctionCommands implements Family {
     }
 
     private void restore(Call call, List<FunctionLibrary> libraries, boolean flushes, boolean replaces) {
-        if (!call.isFromServer()) {
+        if (!call.mustRun()) {
             functions.requireRoomFor(libraries, flushes);
         }
         if (flushes) {

@@ -1,6 +1,7 @@
 package io.redpoll.node.migration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -265,6 +266,21 @@ class SlotReceiverTest {
                 new MemoryCeiling(256 << 20, () -> readings.incrementAndGet() < 3 ? 256 << 20 : 0, System::nanoTime);
 
         assertTrue(SlotReceiver.hasRoomSoon(ceiling, 1 << 20));
+    }
+
+    @Test
+    void shortCommandThatNeedsMoreMemoryThanTheTargetHasIsRefused() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            assertEquals("+OK", cluster.atTarget.ask("CONFIG SET maxmemory 10mb"));
+
+            begin(cluster, channel, answers).onNext(commands("SETRANGE {k} 300000000 x"));
+
+            assertNotEquals("", refusal(answers));
+            assertTrue(cluster.atTarget.info("used_memory") < 10 << 20);
+            channel.shutdownNow();
+        }
     }
 
     @Test
