@@ -197,7 +197,7 @@ public final class ClientBudget {
         synchronized (this) {
             // Snapshots and replicas use buffers, too. No client is closed because of that memory.
             long ofClients = Math.min(buffers - bytes, ofAll());
-            return (bytes <= UNCHECKED_BYTES_MAX || MemoryCeiling.PROCESS.hasRoom(bytes - EMERGENCY_BYTES))
+            return (bytes <= SHORT_REPLY_BYTES_MAX || MemoryCeiling.PROCESS.hasRoom(bytes - EMERGENCY_BYTES))
                     && makeRoom(session, bytes, ofClients + bytes - buffersMax(ofClients), ClientBudget::counted)
                     && (!isConfigured
                             || makeRoom(session, bytes, ofAll() + bytes - configured, ClientBudget::evictable));

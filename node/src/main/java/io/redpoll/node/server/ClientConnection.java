@@ -516,6 +516,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             // The client is behind: collect small messages, and send them together once it has read the earlier ones.
             checkOutput();
             sessions.budget().buffersGrew(session, session.reply().size());
+            if (!channel.isOpen()) {
+                session.reply().release();
+            }
             return;
         }
         if (isGone && successor != null) {
@@ -813,7 +816,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         SocketBuffers.close(channel);
         if (channel.eventLoop().inEventLoop() && !running) {
             session.closing();
-            dropRequests(); // at once, because the loop may read thousands of sockets before it runs its tasks
+            // At once, because the loop may serve thousands of other clients before it releases this one.
+            dropRequests();
+            replies.close();
         }
     }
 

@@ -152,7 +152,9 @@ final class ReplyQueue {
         }
         channel.write(piece).addListener(done -> {
             isPieceLeaving = false;
-            if (isLast) {
+            if (isLast && !done.isSuccess()) {
+                bytes.release(); // the client may have been closed for this memory
+            } else if (isLast) {
                 spareBytes.addAndGet(isClosed ? 0 : -bytes.capacity());
                 Thread.startVirtualThread(bytes::release);
             }

@@ -134,6 +134,18 @@ class LimitedProcessTest {
     }
 
     @Test
+    void subscribersThatAreClosedForAMessageFreeItAtOnce() throws IOException {
+        for (int i = 0; i < 600; i++) {
+            connect().ask("PSUBSCRIBE new*");
+        }
+        client.ask("SETRANGE text 900000 x");
+
+        for (int i = 0; i < 12; i++) {
+            client.ask("EVAL \"redis.call('PUBLISH', 'news', redis.call('GET', 'text'))\" 0");
+        }
+    }
+
+    @Test
     void messagesThatWaitForAReplicaAreCollected() throws IOException {
         client.ask("CLIENT STRICT off");
         for (int i = 0; i < 400; i++) {
