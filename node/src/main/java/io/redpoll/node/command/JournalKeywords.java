@@ -7,6 +7,7 @@ public final class JournalKeywords {
     public static final Slice ABSTTL = Slice.of("ABSTTL");
     public static final Slice DEL = Slice.of("DEL");
     public static final Slice FIELDS = Slice.of("FIELDS");
+    public static final Slice SETRANGE = Slice.of("SETRANGE");
     public static final Slice HDEL = Slice.of("HDEL");
     public static final Slice HPERSIST = Slice.of("HPERSIST");
     public static final Slice HPEXPIREAT = Slice.of("HPEXPIREAT");

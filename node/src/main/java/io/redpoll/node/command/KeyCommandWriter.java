@@ -11,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 /// `PEXPIREAT`. Used by snapshots in text form and by the journal.
 public final class KeyCommandWriter implements SnapshotSink {
     private static final byte[] SET = word("SET");
-    private static final byte[] SETRANGE = word("SETRANGE");
     private static final byte[] PXAT = word("PXAT");
     private static final byte[] PEXPIREAT = word("PEXPIREAT");
 
@@ -56,7 +55,7 @@ public final class KeyCommandWriter implements SnapshotSink {
             int start = Math.max(0, end - partBytes);
             between.run();
             text.array(4);
-            text.bulk(SETRANGE);
+            text.bulk(JournalKeywords.SETRANGE);
             text.bulk(key);
             text.bulk(start);
             text.bulk(value.address() + start, end - start);

@@ -98,7 +98,7 @@ public final class PartialCopy {
             if (keepsType(Type.STRING) && position < value.length()) {
                 int length = (int) Math.min(partBytes, value.length() - position);
                 text.array(4);
-                text.bulk("SETRANGE");
+                text.bulk(JournalKeywords.SETRANGE);
                 text.bulk(key);
                 text.bulk(position);
                 text.bulk(new Slice().point(value.address() + position, length));

@@ -145,6 +145,20 @@ final class CommandJournaller {
         appendText(db, key.slot(), 1);
     }
 
+    /// Records that bytes of a string were overwritten.
+    void recordRange(int db, Slice key, int offset, Slice bytes) {
+        if (!journal.isActive()) {
+            return;
+        }
+        text.clear();
+        text.array(4);
+        text.bulk(JournalKeywords.SETRANGE);
+        text.bulk(key);
+        text.bulk(offset);
+        text.bulk(bytes);
+        appendText(db, key.slot(), 1);
+    }
+
     private long appendText(int db, int slot, int commands) {
         long position = append(db, slot, commands, text.address(), text.size());
         text.clear();

@@ -306,6 +306,11 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
+    public void cached(int database, Slice key, int offset, Slice bytes) {
+        recorder.recordRange(database, key, offset, bytes);
+    }
+
+    @Override
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
         recorder.recordRemoval(database, key, fields);
         notifier.fieldsExpired(database, key, fields.count(), all);

@@ -49,12 +49,13 @@ public final class HyperLogLogCommands implements Family {
             .access(KeyAccess.KEEPS)
             .by(named(this::pfcount));
 
-    /// Replies with the estimate; 0 if there is no key. The estimate for a single key is cached in the value. Each node
-    /// does that separately, so it is not journalled.
+    /// Replies with the estimate; 0 if there is no key. A master caches the estimate for a single key in the
+    /// value, and journals that as SETRANGE.
     void pfcount(Call call) {
         var sketches = call.hyperLogLogs();
         if (call.count() == 2) {
-            call.reply().integer(sketches.count(call.at(1)));
+            boolean mayCache = call.data().isReaping() || call.mustRun(); // a Redis master sends PFCOUNT itself
+            call.reply().integer(mayCache ? sketches.countAndCache(call.at(1)) : sketches.count(call.at(1)));
             return;
         }
         call.expect((long) STEPS_TO_MERGE * call.count());

@@ -443,6 +443,16 @@ public final class Access {
         listener.building(bytes);
     }
 
+    /// Whether a read may change data: see [#reaping(boolean)].
+    public boolean isReaping() {
+        return reaping;
+    }
+
+    /// See [KeyChangeListener#cached(int, Slice, int, Slice)].
+    void cached(Slice key, int offset, Slice bytes) {
+        listener.cached(table.database().number, key, offset, bytes);
+    }
+
     /// Called before expired fields of a hash are removed.
     ///
     /// @param all whether the hash has no other fields

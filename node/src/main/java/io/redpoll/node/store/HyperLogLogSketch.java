@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class HyperLogLogSketch {
     static final int REGISTERS = 1 << 14;
     static final int HEADER_BYTES = 16;
+    static final int CARDINALITY_AT = 8;
     static final int DENSE_BYTES = HEADER_BYTES + REGISTERS * 6 / 8;
 
     private static final int MAGIC = 'H' | ('Y' << 8) | ('L' << 16) | ('L' << 24);
@@ -80,11 +81,11 @@ final class HyperLogLogSketch {
 
     /// The cardinality that the sketch contains, negative if it is out of date.
     static long cardinality(long address) {
-        return Memory.getLong(address + 8);
+        return Memory.getLong(address + CARDINALITY_AT);
     }
 
     static void setCardinality(long address, long cardinality) {
-        Memory.putLong(address + 8, cardinality);
+        Memory.putLong(address + CARDINALITY_AT, cardinality);
     }
 
     // The following methods apply to the current sketch.

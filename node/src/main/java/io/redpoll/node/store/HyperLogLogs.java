@@ -22,6 +22,7 @@ public final class HyperLogLogs {
     private @Nullable MemorySegment memory;
     private long registers;
     private boolean isDense;
+    private final Slice cache = new Slice();
     private boolean isChanged;
 
     HyperLogLogs(Access access, KeyTable table, Strings strings, KeyspaceConfig config) {
@@ -71,13 +72,13 @@ public final class HyperLogLogs {
         access.changed(key, Event.PFADD);
     }
 
-    /// The estimated number of elements; 0 if there is no key. It is cached in the value, which does not count as a
-    /// change.
+    /// The estimated number of elements; 0 if there is no key.
     public long count(Slice key) {
         long record = read(key);
-        if (record == 0) {
-            return 0;
-        }
+        return record == 0 ? 0 : count(record);
+    }
+
+    private long count(long record) {
         long address = KeyRecord.valueAddress(record);
         long known = HyperLogLogSketch.cardinality(address);
         if (known >= 0) {
@@ -85,9 +86,24 @@ public final class HyperLogLogs {
         }
         Arrays.fill(histogram, 0);
         HyperLogLogSketch.count(address, KeyRecord.valueLength(record), histogram);
-        long counted = Cardinality.of(histogram);
-        table.prepare();
-        HyperLogLogSketch.setCardinality(address, counted);
+        return Cardinality.of(histogram);
+    }
+
+    /// Like [#count(Slice)], and caches the result in the value. That does not count as a change, but the
+    /// listener must journal it, because string commands can read these bytes.
+    public long countAndCache(Slice key) {
+        long record = read(key);
+        if (record == 0) {
+            return 0;
+        }
+        long counted = count(record);
+        long address = KeyRecord.valueAddress(record);
+        if (HyperLogLogSketch.cardinality(address) < 0) {
+            table.prepare();
+            HyperLogLogSketch.setCardinality(address, counted);
+            int at = HyperLogLogSketch.CARDINALITY_AT;
+            access.cached(key, at, cache.point(address + at, Long.BYTES));
+        }
         return counted;
     }
 

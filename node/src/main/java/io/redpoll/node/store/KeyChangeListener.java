@@ -32,6 +32,9 @@ public interface KeyChangeListener {
     /// this call comes before the command's own change, so that the journal gets a DEL first.
     void removed(int database, Slice key, Removal why);
 
+    /// Called after a read has cached its result in a string, at an offset in bytes.
+    default void cached(int database, Slice key, int offset, Slice bytes) {}
+
     /// Back-pressure: while this is true, keys are not evicted, and expired keys are removed only by writes.
     default boolean isBehind() {
         return false;

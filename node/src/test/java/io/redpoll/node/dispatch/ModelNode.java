@@ -100,10 +100,6 @@ public final class ModelNode implements AutoCloseable {
     /// The monotonic clock, for durations.
     public long elapsedNs;
 
-    /// A command that normalizes each key's value before comparison, for values that can be equal but stored
-    /// differently; empty if none is needed.
-    public String settling = "";
-
     private final long usedBefore = SLAB.usedExactly();
     private final Keyspace keyspace;
     private final Journal journal = new Journal(JournalConfig.defaults(NOWHERE));
@@ -306,10 +302,6 @@ public final class ModelNode implements AutoCloseable {
 
     private void expectSame(ModelNode other, String where) {
         other.nowMs = nowMs;
-        if (!settling.isEmpty()) {
-            keys().forEach(key -> ask(settling, key));
-            other.keys().forEach(key -> other.ask(settling, key));
-        }
         assertEquals(content(), other.content(), () -> where + " after\n" + story());
         assertEquals(ask("DEBUG", "DIGEST"), other.ask("DEBUG", "DIGEST"), () -> where + " after\n" + story());
     }

@@ -24,7 +24,6 @@ class HyperLogLogModelTest {
     private static final class Model extends KeysModel<Set<String>> {
         Model(SplittableRandom random) {
             super("string", random, "hll-sparse-max-bytes 3000");
-            node.settling = "PFCOUNT"; // which each node caches in the value, independently
         }
 
         @Override

@@ -89,7 +89,6 @@ class RedisReplicaTest {
     }
 
     static void write(RespClient peer) throws IOException {
-        peer.ask("DEL sketch"); // the count that PFCOUNT caches in it is not replicated
         for (var command : WRITES) {
             var reply = peer.ask(command);
             assertTrue(!reply.startsWith("-"), command + ": " + reply);

@@ -38,7 +38,7 @@ class HyperLogLogsTest {
     }
 
     private long count(String key) {
-        return store.with(key, sketches::count);
+        return store.with(key, sketches::countAndCache);
     }
 
     @Test
