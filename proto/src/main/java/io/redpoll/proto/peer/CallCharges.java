@@ -7,10 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Runs the calls on virtual threads, and releases the charge that [InboundFrames] has made for each when it ends.
+/// Runs the calls on virtual threads, and tells [InboundStreams] when each has ended.
 final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     /// The connection whose frame the current event loop gives to gRPC.
-    static final ScopedValue<PeerMemory.Usage> READING = ScopedValue.newInstance();
+    static final ScopedValue<InboundStreams> READING = ScopedValue.newInstance();
 
     /// The heap of a call with a waiting thread.
     private static final int THREAD_BYTES = 8 << 10;
@@ -27,14 +27,15 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
 
     @Override
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-        var usage = READING.get();
+        var streams = READING.get();
+        var end = streams.endOfNewestCall();
         if (threadCount.get() > threadsMax) {
-            usage.evict();
+            streams.usage().evict();
         }
         return new ServerStreamTracer() {
             @Override
             public void streamClosed(Status status) {
-                usage.charge(-PeerMemory.CALL_BYTES, 0);
+                end.run();
             }
         };
     }

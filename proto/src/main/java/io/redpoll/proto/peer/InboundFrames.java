@@ -18,10 +18,6 @@ final class InboundFrames extends ChannelDuplexHandler {
     // RFC 9113: after the preface, each frame has a header that begins with the length of its payload, in 24 bits.
     private static final int PREFACE_BYTES = 24;
     private static final int HEADER_BYTES = 9;
-    private static final int TYPE_AT = 3;
-    private static final int STREAM_AT = 5;
-    private static final int HEADERS_TYPE = 1;
-    private static final int PUSH_PROMISE_TYPE = 5;
     private static final int FRAME_BYTES_MAX = HEADER_BYTES + (16 << 10);
 
     /// The heap of the objects around a buffer that waits in a queue.
@@ -36,6 +32,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     private static final int AVERAGE_BYTES_MIN = 4 << 10;
 
     private final PeerMemory.Usage usage;
+    private final InboundStreams streams;
 
     /// How many bytes the frames that gRPC holds lack to reach the average.
     private final AtomicLong shortfallBytes = new AtomicLong();
@@ -43,23 +40,22 @@ final class InboundFrames extends ChannelDuplexHandler {
     private final AtomicBoolean isPaused = new AtomicBoolean();
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
     private boolean hasPreface;
-
-    /// The ID of the last stream that the peer has opened. A server opens none.
-    private int lastStream;
-
     private long queuedHeapBytes;
     private long queuedNativeBytes;
 
     InboundFrames(PeerMemory.Usage usage) {
+        this(usage, false);
+    }
+
+    private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer) {
         this.usage = usage;
+        this.streams = new InboundStreams(usage, isPeerServer);
+        this.hasPreface = isPeerServer;
     }
 
     /// For an outgoing connection: a server sends only frames.
     static InboundFrames fromServer(PeerMemory.Usage usage) {
-        var frames = new InboundFrames(usage);
-        frames.hasPreface = true;
-        frames.lastStream = Integer.MAX_VALUE;
-        return frames;
+        return new InboundFrames(usage, true);
     }
 
     @Override
@@ -78,46 +74,25 @@ final class InboundFrames extends ChannelDuplexHandler {
     private void passFrames(ChannelHandlerContext context) {
         while (unread.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !shouldPause()) {
             int length = hasPreface ? HEADER_BYTES + unread.getUnsignedMedium(unread.readerIndex()) : PREFACE_BYTES;
-            if (length > FRAME_BYTES_MAX || (hasPreface && opensServerStream())) {
+            if (length > FRAME_BYTES_MAX) {
                 context.close();
                 break;
             }
             if (length > unread.readableBytes()) {
                 break;
             }
-            if (hasPreface) {
-                chargeNewStream();
+            if (hasPreface && !streams.tryNote(unread)) {
+                context.close();
+                break;
             }
             hasPreface = true;
             var frame = allocate(context, length).writeBytes(unread, length);
-            ScopedValue.where(CallCharges.READING, usage).run(() -> context.fireChannelRead(frame));
+            ScopedValue.where(CallCharges.READING, streams).run(() -> context.fireChannelRead(frame));
         }
         if (!unread.isReadable()) {
             releaseUnread();
         }
         context.channel().config().setAutoRead(!isPaused.get());
-    }
-
-    /// Charges a call if the next frame opens one; [CallCharges] releases that. A stream that gRPC refuses for its
-    /// headers never becomes a call, but can stay open, so it stays charged until the connection ends.
-    private void chargeNewStream() {
-        if (nextType() == HEADERS_TYPE && nextStream() > lastStream) {
-            lastStream = nextStream();
-            usage.charge(PeerMemory.CALL_BYTES, 0);
-        }
-    }
-
-    /// gRPC has no streams that a server opens, but Netty accepts them until the peer has acknowledged its settings.
-    private boolean opensServerStream() {
-        return nextType() == PUSH_PROMISE_TYPE || (nextType() == HEADERS_TYPE && nextStream() % 2 == 0);
-    }
-
-    private int nextType() {
-        return unread.getByte(unread.readerIndex() + TYPE_AT);
-    }
-
-    private int nextStream() {
-        return unread.getInt(unread.readerIndex() + STREAM_AT) & Integer.MAX_VALUE;
     }
 
     /// Sets the flag before the check, so that a thread that releases a frame at the same time cannot miss it.

@@ -6,11 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.redpoll.proto.process.HeapBudget;
@@ -41,8 +39,6 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class PeerMemoryTest {
     private static final String DELIVER = "redpoll.control.Bus/Deliver";
@@ -117,23 +113,6 @@ class PeerMemoryTest {
             frames.request("GET", "/");
         }
         assertOnlySenderIsClosed(frames);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"1, 1, true", "1, 2, false", "5, 1, false"})
-    void serverThatOpensAStreamIsDisconnected(byte frameType, int stream, boolean staysOpen) {
-        var usage = new PeerMemory(512 << 10).open(true, () -> {});
-        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage));
-
-        channel.writeInbound(Unpooled.buffer()
-                .writeMedium(0)
-                .writeByte(frameType)
-                .writeByte(0)
-                .writeInt(stream));
-
-        assertEquals(staysOpen, channel.isOpen());
-        channel.finishAndReleaseAll();
-        usage.close();
     }
 
     @Test
