@@ -41,6 +41,11 @@ import org.jspecify.annotations.Nullable;
 /// this object's monitor.
 public final class AofWriter implements AutoCloseable {
     private static final int BATCHES_AT_ONCE = 64;
+
+    /// Each failed rewrite leaves an increment. Beyond this number, a rewrite uses the current one if it has no
+    /// records, so that attempts on a full disk do not use up its reserve.
+    private static final int INCREMENTS_MAX = 8;
+
     private static final long NAP_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /// No client has got a reply from a follower, so its file may be further behind.
@@ -79,6 +84,10 @@ public final class AofWriter implements AutoCloseable {
     private EpochTable epochs;
     private long generation;
     private long position;
+
+    /// The position at which `current` begins; -1 if it was reopened.
+    private long incrementBeganAt = -1;
+
     private CompletableFuture<?> forcing = CompletableFuture.completedFuture(null);
     private long syncedAtNs = System.nanoTime();
     private int naps;
@@ -530,11 +539,18 @@ public final class AofWriter implements AutoCloseable {
         sync();
         synchronized (files) {
             var old = current;
-            if (old != null) {
-                old.close();
-                earlierBytes.addAndGet(old.bytes());
+            if (old != null
+                    && position == incrementBeganAt
+                    && manifest.increments().size() > INCREMENTS_MAX) {
+                cut.rotatedTo(old.entry());
+            } else {
+                var entry = addIncrement().entry(); // may flush the old file while it waits for room
+                if (old != null) {
+                    old.close();
+                    earlierBytes.addAndGet(old.bytes());
+                }
+                cut.rotatedTo(entry);
             }
-            cut.rotatedTo(addIncrement().entry());
         }
         synced = position;
         synchronized (this) {
@@ -557,12 +573,25 @@ public final class AofWriter implements AutoCloseable {
             disk.rename(fresh, directory.resolve(entry.name()));
             disk.syncDirectory(directory);
             manifest = manifest.withIncrement(entry);
-            manifest.save(disk, directory, prefix);
+            saveManifestWhenThereIsRoom();
         } else {
             loose.add(entry);
         }
+        incrementBeganAt = position;
         current = increment;
         return increment;
+    }
+
+    private void saveManifestWhenThereIsRoom() throws IOException {
+        while (true) {
+            try {
+                manifest.save(disk, directory, prefix);
+                isWaitingForRoom = false;
+                return;
+            } catch (DiskFullException full) {
+                awaitRoom(full);
+            }
+        }
     }
 
     private void removeLoose(int count) throws IOException {

@@ -161,6 +161,25 @@ class DiskReserveTest {
     }
 
     @Test
+    void rewritesOnAFullDiskDoNotStopTheProcess() throws IOException {
+        var server = new Server("");
+        var files = server.directory.resolve("appendonlydir");
+        server.fill(server.client);
+
+        for (int i = 0; i < 30; i++) {
+            server.disk.room(0);
+            assertTrue(server.client.ask("BGREWRITEAOF").startsWith("+"));
+            Await.info(server.client, "persistence", "aof_rewrite_in_progress:0\\r\\naof_rewrite_scheduled:0");
+        }
+
+        server.makeRoom();
+        awaitWrites(server.client);
+        assertTrue(
+                server.disk.list(files).size() < 15,
+                () -> server.disk.list(files).toString());
+    }
+
+    @Test
     void switchingTheFileOffLetsWritesContinue() throws IOException {
         var server = new Server("");
         var writer = server.connect();
