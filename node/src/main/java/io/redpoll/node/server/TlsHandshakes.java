@@ -1,9 +1,11 @@
 package io.redpoll.node.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
@@ -25,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the TLS handshake for new connections. A connection becomes a client only after its handshake, so a peer
@@ -45,12 +48,21 @@ final class TlsHandshakes {
 
     private static final int JDK_ENGINE_HEAP_BYTES = 64 << 10;
 
+    /// The JDK parses each certificate that it gets, and a crafted one takes this many times its size.
+    private static final int JDK_HEAP_PER_BYTE = 70;
+
+    /// Enough for the first message of a client.
+    private static final int UNCHARGED_BYTES_MAX = 2 << 10;
+
     /// So many handshakes, and so many sessions, need no room under the ceiling: for peers and operators.
     static final int COUNT_MIN = 32;
 
     /// A session can grow to about 50 KiB of native memory with an incomplete record. This limit keeps all of them
     /// within a quarter of a container, and is above 10,000 with the default heap.
     private static final long SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (10 << 10);
+
+    /// Certificates that nothing verifies may follow the valid ones, and a session keeps an object for each.
+    private static final int CERTIFICATES_MAX = 10;
 
     private static final long UPGRADE_MS_MAX = 500;
 
@@ -93,7 +105,8 @@ final class TlsHandshakes {
         if (!isNative) {
             channel.pipeline().addLast(new KeyUpdateLimit());
         }
-        channel.pipeline().addLast(encryption, new Handshake(encryption));
+        var growth = new GrowthCheck(isNative ? 0 : JDK_HEAP_PER_BYTE);
+        channel.pipeline().addLast(growth, encryption, new Handshake(encryption));
     }
 
     /// Removes a pending connection; null if there is room for another one.
@@ -113,6 +126,18 @@ final class TlsHandshakes {
     private synchronized void addPending(Channel channel, int heapBytes) {
         pending.put(channel, heapBytes);
         heap.charge(heapBytes);
+    }
+
+    /// Charges a handshake that is not complete after a read; returns false if there is no memory for it.
+    private synchronized boolean tryGrow(Channel channel, int heapBytes) {
+        if (!pending.containsKey(channel)) {
+            return true;
+        }
+        if (heapBytes > 0 && !heap.tryCharge(heapBytes)) {
+            return false;
+        }
+        pending.merge(channel, heapBytes, Integer::sum);
+        return pending.size() <= COUNT_MIN || ceiling.hasRoom(0);
     }
 
     private synchronized void removePending(Channel channel) {
@@ -144,6 +169,35 @@ final class TlsHandshakes {
         }
     }
 
+    /// Sits before the TLS handler until the handshake is complete. A client without any key can send certificates
+    /// that take far more memory than a handshake normally does, and then stall.
+    private final class GrowthCheck extends ChannelInboundHandlerAdapter {
+        private final int heapPerByte;
+        private long receivedBytes;
+
+        GrowthCheck(int heapPerByte) {
+            this.heapPerByte = heapPerByte;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            int bytes = ((ByteBuf) message).readableBytes();
+            receivedBytes += bytes;
+            context.fireChannelRead(message);
+            var encryption = context.pipeline().get(SslHandler.class);
+            if (encryption == null) {
+                return; // the connection is closed
+            }
+            int chargedBytes = Math.clamp(receivedBytes - UNCHARGED_BYTES_MAX, 0, bytes);
+            if (encryption.handshakeFuture().isDone()) {
+                context.pipeline().remove(this);
+            } else if (!tryGrow(context.channel(), heapPerByte * chargedBytes)) {
+                sessions.reject();
+                context.channel().close();
+            }
+        }
+    }
+
     /// The handshake of one connection. In the pipeline, this handler sits between the TLS handler and the client's
     /// handler, which do not know about each other.
     private final class Handshake extends ChannelDuplexHandler {
@@ -160,7 +214,11 @@ final class TlsHandshakes {
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
             if (event instanceof SslHandshakeCompletionEvent handshake) {
-                if (handshake.isSuccess()) {
+                if (handshake.isSuccess() && certificateCount() > CERTIFICATES_MAX) {
+                    encryption.engine().getSession().invalidate();
+                    sessions.reject();
+                    context.channel().close();
+                } else if (handshake.isSuccess()) {
                     var channel = context.channel();
                     if (!tryEstablish(channel)) {
                         var check = context.executor()
@@ -177,6 +235,14 @@ final class TlsHandshakes {
                 context.channel().close();
             } else {
                 context.fireUserEventTriggered(event);
+            }
+        }
+
+        private int certificateCount() {
+            try {
+                return encryption.engine().getSession().getPeerCertificates().length;
+            } catch (SSLPeerUnverifiedException none) {
+                return 0;
             }
         }
 
