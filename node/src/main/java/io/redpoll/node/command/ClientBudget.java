@@ -5,6 +5,7 @@ import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -142,7 +143,9 @@ public final class ClientBudget {
         if (bytes > 0) {
             long max = limits.clientHeapMax();
             long excess = heap.usedBytes() + bytes - max;
-            if (!makeRoom(session, bytes, excess, ClientBudget::inHeap) || heap.usedBytes() + bytes > max + max / 4) {
+            if (!makeRoom(session, bytes, excess, ClientBudget::inHeap)
+                    || heap.usedBytes() + bytes > max + max / 4
+                    || !MeasuredHeap.allowsGrowth(heap.usedBytes() + bytes, bytes)) {
                 throw CommandException.CLIENT_HOLDS_TOO_MUCH;
             }
         }
@@ -160,15 +163,20 @@ public final class ClientBudget {
     /// @param bytes negative for freed memory
     public void charge(long bytes) {
         heap.charge(bytes);
-        if (bytes > 0 && heap.usedBytes() > limits.clientHeapMax()) {
-            makeRoomInHeap();
+        if (bytes <= 0) {
+            return;
+        }
+        long usedBytes = heap.usedBytes();
+        if (usedBytes > limits.clientHeapMax()) {
+            makeRoomInHeap(limits.clientHeapMax());
+        } else if (!MeasuredHeap.allowsGrowth(usedBytes, bytes)) {
+            makeRoomInHeap(usedBytes - bytes);
         }
     }
 
-    private synchronized void makeRoomInHeap() {
+    private synchronized void makeRoomInHeap(long bytesMax) {
         while (heap.usedBytes()
-                > limits.clientHeapMax()
-                        + leaving.stream().mapToLong(Session::heldBytes).sum()) {
+                > bytesMax + leaving.stream().mapToLong(Session::heldBytes).sum()) {
             var largest = largest(ClientBudget::inHeap);
             if (largest == null) {
                 return;

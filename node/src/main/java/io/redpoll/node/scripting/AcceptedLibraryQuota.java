@@ -7,6 +7,7 @@ import io.redpoll.lua.MemoryQuota;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MeasuredHeap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 

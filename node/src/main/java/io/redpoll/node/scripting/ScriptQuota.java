@@ -8,6 +8,7 @@ import io.redpoll.lua.MemoryQuota;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MeasuredHeap;
 
 /// The heap that one thread's script uses while it is compiled or runs. A small script is not charged.
 final class ScriptQuota implements MemoryQuota {

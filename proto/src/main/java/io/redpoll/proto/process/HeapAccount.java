@@ -21,7 +21,8 @@ public final class HeapAccount {
     public boolean tryCharge(long bytes) {
         long ofAccount = usedBytes.addAndGet(bytes);
         long ofOwner = owner.add(bytes);
-        if (bytes > 0 && (ofAccount > bytesMax || ofOwner > owner.bytesMax())) {
+        if (bytes > 0
+                && (ofAccount > bytesMax || ofOwner > owner.bytesMax() || !MeasuredHeap.allowsGrowth(ofOwner, bytes))) {
             release(bytes);
             return false;
         }

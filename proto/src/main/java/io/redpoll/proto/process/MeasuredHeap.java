@@ -1,0 +1,70 @@
+package io.redpoll.proto.process;
+
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+
+/// Checks the real use of the heap before an owner of the [HeapBudget] grows. Safe for any thread.
+///
+/// The shares of the budget fit into the heap only if all charges are right. But a script can keep more alive than it
+/// is charged for, and only the garbage collector finds that. The owners then get less than their shares.
+public final class MeasuredHeap {
+    private static final Runtime RUNTIME = Runtime.getRuntime();
+    private static final long HEAP_BYTES = RUNTIME.maxMemory();
+
+    /// The rest of the heap is for the young generation and for the small objects of other threads.
+    private static final long USED_BYTES_MAX = HEAP_BYTES - Math.clamp(12L << 20, HEAP_BYTES / 16, HEAP_BYTES / 4);
+
+    /// An owner is checked each time that it has grown by this much.
+    private static final int STEP_BYTES = 256 << 10;
+
+    /// After a refusal, owners cause no further garbage collection for this long.
+    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private static volatile long refusedAtNs = System.nanoTime() - PAUSE_NS;
+
+    private MeasuredHeap() {}
+
+    /// Whether an owner may keep a charge that it has just made. Cheap unless the heap is nearly full.
+    ///
+    /// @param ownerBytes all that the owner has charged, including `newBytes`
+    public static boolean allowsGrowth(long ownerBytes, long newBytes) {
+        if (ownerBytes / STEP_BYTES <= (ownerBytes - newBytes) / STEP_BYTES
+                || usedBytes() + newBytes <= USED_BYTES_MAX) {
+            return true;
+        }
+        if (System.nanoTime() - refusedAtNs < PAUSE_NS) {
+            return false;
+        }
+        boolean fits = hasRoom(newBytes);
+        if (!fits) {
+            refusedAtNs = System.nanoTime();
+        }
+        return fits;
+    }
+
+    /// Whether this many more bytes fit into the heap at all.
+    public static boolean hasRoom(long newBytes) {
+        return usesAtMost(USED_BYTES_MAX - newBytes);
+    }
+
+    /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
+    ///
+    /// @param newBytes already charged
+    public static boolean hasRoomForClient(long newBytes) {
+        var owners = Arrays.stream(HeapBudget.values());
+        long chargedBytes = owners.mapToLong(HeapBudget::usedBytes).sum();
+        return usesAtMost(Math.min(USED_BYTES_MAX, chargedBytes + HEAP_BYTES / 2) - newBytes);
+    }
+
+    private static boolean usesAtMost(long bytes) {
+        if (usedBytes() <= bytes) {
+            return true;
+        }
+        System.gc();
+        return usedBytes() <= bytes;
+    }
+
+    private static long usedBytes() {
+        return RUNTIME.totalMemory() - RUNTIME.freeMemory();
+    }
+}
