@@ -215,6 +215,11 @@ final class CommandJournaller {
         }
     }
 
+    /// The size of the record of the current transaction or script so far; 0 outside of one.
+    int groupBytes() {
+        return group.size();
+    }
+
     /// Begins a group: all commands until [#endGroup()] become one record.
     void beginGroup() {
         grouping = true;

@@ -297,6 +297,11 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
+    public boolean isRecordLarge() {
+        return recorder.groupBytes() > SMALL_GROUP_BYTES_MAX;
+    }
+
+    @Override
     public void removed(int database, Slice key, Removal why) {
         recorder.recordRemoval(database, key);
         notifier.removed(database, key, why);

@@ -54,7 +54,8 @@ public final class HyperLogLogCommands implements Family {
     void pfcount(Call call) {
         var sketches = call.hyperLogLogs();
         if (call.count() == 2) {
-            boolean mayCache = call.data().isReaping() || call.mustRun(); // a Redis master sends PFCOUNT itself
+            // A Redis master sends PFCOUNT itself.
+            boolean mayCache = call.data().mayReadChangeData() || call.mustRun();
             call.reply().integer(mayCache ? sketches.countAndCache(call.at(1)) : sketches.count(call.at(1)));
             return;
         }

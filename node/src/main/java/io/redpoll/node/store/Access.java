@@ -336,7 +336,7 @@ public final class Access {
         if (!KeyRecord.isExpired(record, nowMs)) {
             return false;
         }
-        if (reaping && !(reading && isListenerBehind())) {
+        if (reading ? mayReadChangeData() : reaping) {
             remove(record, Removal.EXPIRED);
         }
         return true;
@@ -443,9 +443,9 @@ public final class Access {
         listener.building(bytes);
     }
 
-    /// Whether a read may change data: see [#reaping(boolean)].
-    public boolean isReaping() {
-        return reaping;
+    /// Whether a read may now remove an expired key, or cache a result: see [#reaping(boolean)].
+    public boolean mayReadChangeData() {
+        return reaping && !listener.isBehind() && !listener.isRecordLarge();
     }
 
     /// See [KeyChangeListener#cached(int, Slice, int, Slice)].

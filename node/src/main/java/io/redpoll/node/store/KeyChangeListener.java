@@ -40,6 +40,11 @@ public interface KeyChangeListener {
         return false;
     }
 
+    /// While this is true, reads change nothing, because no memory is reserved for what they add to the journal.
+    default boolean isRecordLarge() {
+        return false;
+    }
+
     /// Called before a command removes or checks so many expired fields of a hash that it will be slow; nothing has
     /// changed yet. An implementation may throw, to run the command on another thread.
     default void removingMany() {}

@@ -97,6 +97,17 @@ class LimitedProcessTest {
     }
 
     @Test
+    void readsAddLittleToTheRecordOfAScript() throws IOException {
+        var loop = "EVAL \"local k = string.rep('k', 1e5) for i = 1, 100 do redis.call('%s) end\" 0";
+        client.ask(loop.formatted("PFADD', k .. i, 1"));
+        long before = client.info("master_repl_offset");
+
+        assertEquals("$nil", client.ask(loop.formatted("PFCOUNT', k .. i")));
+
+        assertTrue(client.info("master_repl_offset") - before < 2_000_000);
+    }
+
+    @Test
     void unreadReplyCountsWithItsWholeBuffer() throws IOException {
         client.ask("SETRANGE large 9000000 x");
         var slow = connect();
