@@ -628,7 +628,12 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     private static ControlOutcome parse(Message message) throws InvalidProtocolBufferException {
-        return ControlOutcome.parseFrom(message.getContent().asReadOnlyByteBuffer());
+        var content = message.getContent().asReadOnlyByteBuffer();
+        long heapBytes = StateLimits.parsedBytes(ControlOutcome.getDescriptor(), content.duplicate());
+        if (heapBytes > StateLimits.PROCESS.parsedBytesMax()) {
+            throw new InvalidProtocolBufferException("the leader's reply is malformed, or too large for the heap");
+        }
+        return ControlOutcome.parseFrom(content);
     }
 
     private void awaitApplied(long index) throws IOException {
