@@ -456,7 +456,7 @@ public final class RdbWriter implements AutoCloseable {
 
     private void names(int type, ElementIterator value) {
         type(type);
-        length(value.count());
+        length(value.exactCount());
         while (value.next()) {
             string(value.name());
         }

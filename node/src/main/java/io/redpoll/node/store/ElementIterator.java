@@ -184,6 +184,11 @@ public final class ElementIterator {
         return count;
     }
 
+    /// Like [#count()], but also right for a list that has more elements than an `int` can count.
+    public long exactCount() {
+        return encoding == Encoding.QUICKLIST ? ChunkChain.count(value) : count;
+    }
+
     /// Continues to the next element; false at the end.
     public boolean next() {
         if (encoding == Encoding.LISTPACK) {
