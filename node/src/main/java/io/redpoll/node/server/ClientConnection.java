@@ -130,6 +130,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private boolean counted;
     private boolean isGone;
 
+    /// Whether [#close()] was called. From another thread, that only submits a task, which may wait for long.
+    private volatile boolean isCloseRequested;
+
     /// Whether the client came when there were too many, so that it stays only if it is another process of Redpoll.
     private boolean isSurplus;
 
@@ -265,6 +268,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         sessions.received(readBytes);
         if (isSurplus && !session.isClosing() && !SurplusConnections.isHandshake(received)) {
             reject(TOO_MANY);
+        }
+        if (isCloseRequested) {
+            close(); // no limit applies to its buffer any more
         }
         var kept = pending;
         if (session.isClosing() || closesAfterCommand) {
@@ -813,6 +819,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void close() {
+        isCloseRequested = true;
         SocketBuffers.close(channel);
         if (channel.eventLoop().inEventLoop() && !running) {
             session.closing();

@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.redpoll.node.command.ReplyGate;
 import io.redpoll.node.command.Runner;
@@ -30,6 +33,7 @@ class ClientConnectionTest {
     private final List<Session> ran = new ArrayList<>();
 
     private boolean isFaulty;
+    private boolean closesInCommand;
 
     private final Runner runner = new Runner() {
         @Override
@@ -38,6 +42,9 @@ class ClientConnectionTest {
                 throw new IllegalStateException("a fault in Redpoll");
             }
             ran.add(session);
+            if (closesInCommand) {
+                session.connection().close();
+            }
             return requests.count();
         }
 
@@ -79,6 +86,23 @@ class ClientConnectionTest {
 
     private static ByteBuf request() {
         return Unpooled.directBuffer().writeBytes("FLUSHALL\r\n".getBytes(StandardCharsets.US_ASCII));
+    }
+
+    @Test
+    void clientThatIsBeingClosedSendsNothingMore() {
+        var channel = connect(ServerLimits.DEFAULT);
+        channel.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void close(ChannelHandlerContext context, ChannelPromise promise) {
+                // The task that closes the socket has not run yet.
+            }
+        });
+        closesInCommand = true;
+
+        channel.pipeline().fireChannelRead(request());
+        channel.pipeline().fireChannelRead(request());
+
+        assertEquals(1, ran.size());
     }
 
     @Test
