@@ -174,6 +174,11 @@ final class CommandJournaller {
         if (!grouping) {
             return journal.append(db, slot, commands > 1 ? Frame.TRANSACTION : 0, address, length);
         }
+        if (groupCount > 0 && group.size() + (long) length > 3 * groupBytesMax) {
+            // The command has journalled far more than its arguments. One buffer may not hold both parts.
+            endGroup();
+            beginGroup();
+        }
         if (groupCount == 0) {
             groupDb = db > Frame.DB_MAX ? 0 : db;
             selectedDb = groupDb;

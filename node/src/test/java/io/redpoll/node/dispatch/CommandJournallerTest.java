@@ -68,6 +68,19 @@ class CommandJournallerTest {
                 assertThrows(CommandException.class, () -> recorder.requireRoom(set("v".repeat(600)))));
     }
 
+    @Test
+    void recordThatHasBecomeFarTooLongIsSplit() {
+        journal.activate();
+        var recorder = new CommandJournaller(journal, 1000);
+        recorder.beginGroup();
+        recorder.record(set("v".repeat(600)), 0, 1, 0, 0);
+
+        recorder.record(set("v".repeat(2800)), 0, 1, 0, 0);
+
+        assertTrue(journal.end() > 600 && journal.end() < 2800, "the first part is in the journal");
+        assertTrue(recorder.endGroup() > 3400);
+    }
+
     @ParameterizedTest
     @CsvSource({"4000000, true", "1500000, false"})
     void keysOfAFailedCommandAreCopiedOnlyIfTheyFit(long recordBytesMax, boolean fits) {
