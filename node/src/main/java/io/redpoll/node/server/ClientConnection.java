@@ -462,8 +462,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     /// Copies the remaining requests to a buffer of their own, because the event loop's buffer is reused.
+    /// Those of a closing session are dropped, because they never run, and no limit applies to them.
     private void keep(ByteBuf buffer) {
-        if (!buffer.isReadable()) {
+        if (!buffer.isReadable() || session.isClosing()) {
             buffer.release();
             pending = null;
             lent = false;
