@@ -262,6 +262,9 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     public void holdCommands() {}
 
     @Override
+    public void elected() {}
+
+    @Override
     public void promised() {}
 
     @Override

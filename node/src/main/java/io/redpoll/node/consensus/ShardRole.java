@@ -66,6 +66,9 @@ public final class ShardRole {
         /// @param leadership the number of the period as leader that has ended
         void leadershipEnded(long leadership, String reason);
 
+        /// Called when a coordinator has chosen this node, before it begins the epoch.
+        void elected();
+
         /// Called before the node begins an epoch.
         void beforeEpoch(long epoch) throws IOException;
 
@@ -242,6 +245,7 @@ public final class ShardRole {
                     .addAllNodes(request.getNodesList())
                     .setVotersVersion(request.getVotersVersion())
                     .build());
+            node.elected();
             begin(request.getEpoch(), request.getCoordinator());
         }
         return LeadReply.newBuilder()

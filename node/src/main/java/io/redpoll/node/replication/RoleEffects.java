@@ -125,6 +125,14 @@ final class RoleEffects implements ShardRole.Node {
         data.dispatch().endWaiting();
     }
 
+    /// Disconnects the clients of a replica before it serves as the master, so that its new clients stay connected.
+    @Override
+    public void elected() {
+        if (lastMaster != null) {
+            disconnectClients.run();
+        }
+    }
+
     @Override
     public void beforeEpoch(long epoch) throws IOException {
         if (data.recovery().lacksWrite()) {
@@ -184,11 +192,6 @@ final class RoleEffects implements ShardRole.Node {
         checks.checkStaleness();
         holdCommandsWithoutLeader();
         opened.start();
-    }
-
-    /// Whether this node has followed a master since it last led.
-    boolean wasReplica() {
-        return lastMaster != null;
     }
 
     /// Holds commands back while this node does not know who leads, and lets them continue when it does.

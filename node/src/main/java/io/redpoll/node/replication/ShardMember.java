@@ -260,16 +260,12 @@ public final class ShardMember implements AutoCloseable {
     }
 
     synchronized LeadReply lead(LeadRequest request) throws IOException {
-        boolean wasReplica = effects.wasReplica();
         if (request.hasLeaseTerms()) {
             writeLease.terms(request.getLeaseTerms());
         }
         var reply = role.lead(request);
         if (reply.getLeading() && request.hasLease()) {
             leaseGranted(request.getLease());
-        }
-        if (wasReplica && reply.getLeading()) {
-            disconnectSentinelClients();
         }
         return reply;
     }

@@ -2,6 +2,7 @@ package io.redpoll.node.consensus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.JournalDirectives;
@@ -9,14 +10,18 @@ import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.proto.rpc.LeadRequest;
+import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.PromiseRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +37,7 @@ class ShardRoleTest {
     private final Journal journal = new Journal(JournalDirectives.of(NodeDirectives.defaults()));
     private final NodeIdentity identity;
     private final ShardRole role;
+    private final List<Boolean> wasLeadingWhenElected = new ArrayList<>();
     private Runnable lastStepOfFollower = () -> {};
 
     ShardRoleTest(@TempDir Path directory) throws IOException {
@@ -66,19 +72,31 @@ class ShardRoleTest {
         };
     }
 
-    @ParameterizedTest
-    @CsvSource({"other, 1", "own, 2"})
-    void theNodeDoesNotLead(String shard, long epoch) throws IOException {
-        var promise = role.promise(PROMISE);
-        acceptMasterMeanwhile(shard, epoch);
-        var reply = role.lead(LeadRequest.newBuilder()
+    private static LeadRequest leadRequest(PromiseReply promise) {
+        return LeadRequest.newBuilder()
                 .setShardId(PROMISE.getShardId())
                 .setEpoch(PROMISE.getEpoch())
                 .setCoordinator(PROMISE.getCoordinator())
                 .setIncarnation(promise.getIncarnation())
                 .setPosition(promise.getPosition())
-                .build());
-        assertFalse(reply.getLeading());
+                .build();
+    }
+
+    /// The node disconnects its clients then. A client that has already written to the new master must not be one.
+    @Test
+    void theNodeLearnsOfItsElectionOnceAndBeforeItLeads() throws IOException {
+        var request = leadRequest(role.promise(PROMISE));
+        assertTrue(role.lead(request).getLeading());
+        assertTrue(role.lead(request).getLeading());
+        assertEquals(List.of(false), wasLeadingWhenElected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, 1", "own, 2"})
+    void theNodeDoesNotLead(String shard, long epoch) throws IOException {
+        var promise = role.promise(PROMISE);
+        acceptMasterMeanwhile(shard, epoch);
+        assertFalse(role.lead(leadRequest(promise)).getLeading());
         assertFalse(role.isLeading());
         assertEquals("another sentinel", identity.coordinator());
     }
@@ -122,6 +140,11 @@ class ShardRoleTest {
 
         @Override
         public void holdCommands() {}
+
+        @Override
+        public void elected() {
+            wasLeadingWhenElected.add(role.isLeading());
+        }
 
         @Override
         public void promised() {}
