@@ -2,6 +2,8 @@ package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.StreamId;
 import io.redpoll.proto.bytes.Memory;
+import java.util.ArrayList;
+import java.util.List;
 
 /// The pending entries of one consumer group while a stream is being read: the file first lists all of them, and then
 /// the entries of each consumer.
@@ -12,23 +14,31 @@ import io.redpoll.proto.bytes.Memory;
 ///        24  how many times; −1 once a consumer has it
 /// ```
 final class PendingTable implements AutoCloseable {
-    static final int ENTRIES_MAX = Integer.MAX_VALUE / 32;
-
     private static final int ENTRY_BYTES = 32;
     private static final long TAKEN = -1;
 
-    private final RdbString memory = new RdbString();
-    private long table;
-    private int count;
-    private int taken;
+    /// The size of a buffer is an `int`, so a large table needs several.
+    private static final int CHUNK_ENTRIES = 1 << 16;
+
+    private final List<RdbString> chunks = new ArrayList<>();
+    private long[] chunkAddresses = {};
+    private long count;
+    private long taken;
 
     // The entry that was last assigned to a consumer.
     private long found;
     private long deliveries;
 
     /// Clears the table and makes room for this many entries.
-    void open(int entries) {
-        table = memory.room(entries * ENTRY_BYTES).address();
+    void open(long entries) {
+        chunkAddresses = new long[Math.toIntExact(Math.ceilDiv(entries, CHUNK_ENTRIES))];
+        for (int i = 0; i < chunkAddresses.length; i++) {
+            if (i == chunks.size()) {
+                chunks.add(new RdbString());
+            }
+            int length = (int) Math.min(entries, CHUNK_ENTRIES) * ENTRY_BYTES;
+            chunkAddresses[i] = chunks.get(i).room(length).address();
+        }
         count = 0;
         taken = 0;
     }
@@ -48,10 +58,10 @@ final class PendingTable implements AutoCloseable {
 
     /// Assigns an entry to a consumer; returns false if the entry does not exist or already has a consumer.
     boolean take(StreamId id) {
-        int low = 0;
-        int high = count - 1;
+        long low = 0;
+        long high = count - 1;
         while (low <= high) {
-            int middle = (low + high) >>> 1;
+            long middle = (low + high) >>> 1;
             int order = idAt(middle).compareTo(id);
             if (order == 0) {
                 found = entry(middle);
@@ -89,16 +99,16 @@ final class PendingTable implements AutoCloseable {
         return taken == count;
     }
 
-    private StreamId idAt(int index) {
+    private StreamId idAt(long index) {
         return new StreamId(Memory.getLong(entry(index)), Memory.getLong(entry(index) + 8));
     }
 
-    private long entry(int index) {
-        return table + (long) ENTRY_BYTES * index;
+    private long entry(long index) {
+        return chunkAddresses[(int) (index / CHUNK_ENTRIES)] + index % CHUNK_ENTRIES * ENTRY_BYTES;
     }
 
     @Override
     public void close() {
-        memory.close();
+        chunks.forEach(RdbString::close);
     }
 }

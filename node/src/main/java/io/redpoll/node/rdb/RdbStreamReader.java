@@ -277,10 +277,10 @@ final class RdbStreamReader implements AutoCloseable {
 
     private void pending() throws RdbException {
         long entries = from.count();
-        if (entries > Math.min(from.left() / PENDING_BYTES_MIN, PendingTable.ENTRIES_MAX)) {
+        if (entries > from.left() / PENDING_BYTES_MIN) {
             throw damaged();
         }
-        pending.open((int) entries);
+        pending.open(entries);
         for (long left = entries; left > 0; left--) {
             if (!pending.add(rawId(), from.littleEndian(), from.length())) {
                 throw damaged();
