@@ -27,6 +27,11 @@ public final class InternalClient implements AutoCloseable {
     private static final RespLimits LIMITS = new RespLimits(
             CommandMemory.ARGUMENTS_MAX, RespLimits.INTERNAL.argumentBytes(), RespLimits.DEFAULT.inlineBytes(), true);
 
+    private static final int EMPTY_ARGUMENT_BYTES = "$0\r\n\r\n".length();
+
+    /// An address and a length, in arrays that may be half empty.
+    private static final long PARSED_ARGUMENT_BYTES = 2 * (Long.BYTES + Integer.BYTES);
+
     /// The limits of [#writeUnlink]. Its last key may exceed the size.
     private static final int UNLINK_KEYS_MAX = 100;
 
@@ -61,6 +66,11 @@ public final class InternalClient implements AutoCloseable {
     /// The buffer to which the caller writes commands, each as an array of bulk strings.
     public RespWriter text() {
         return text;
+    }
+
+    /// An upper limit for the heap memory of the parsed commands, while those in [#text()] run or are held back.
+    public long parsedBytesMax() {
+        return PARSED_ARGUMENT_BYTES * Math.min(text.size() / EMPTY_ARGUMENT_BYTES, CommandMemory.ARGUMENTS_MAX);
     }
 
     /// Runs the commands written since the last call, and waits while they are held back. Replies are dropped.

@@ -11,6 +11,8 @@ import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -54,6 +56,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private static final long ROOM_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     private static final String OVER = "the transfer is over";
+    private static final String NO_MEMORY = "the target has not enough memory to receive the keys";
     private static final String NOT_SAFE =
             "the shard that gets the slot has no connected replica, or its replicas or its disk are too"
                     + " slow. CLUSTER FORGET removes a replica that will not come back";
@@ -62,6 +65,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private static final long BUFFERED_BYTES_MAX = 2_000L << 20;
 
     private final AtomicLong bufferedBytes = new AtomicLong();
+    private final HeapAccount parsedCommands = HeapBudget.COMMANDS.open();
     private final DispatchContext dispatch;
     private final StaleKeyCleaner copies;
     private final Consumer<ClusterMap> maps;
@@ -223,14 +227,14 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (client != null
                     && !data.getCommands().isEmpty()
                     && !chargeBuffer(data.getCommands().size())) {
-                refuseIf("the target has not enough memory to receive the keys");
+                refuseIf(NO_MEMORY);
             }
             if (client != null && !data.getCommands().isEmpty()) {
                 client.text()
                         .append(Unpooled.directBuffer(data.getCommands().size())
                                 .writeBytes(data.getCommands().asReadOnlyByteBuffer()));
                 if (!data.getUnfinished()) {
-                    refuseIf(run(client));
+                    refuseIf(chargeAndRun(client));
                     releaseBuffer();
                 }
             }
@@ -304,6 +308,18 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 refusal = run(writer);
             }
             return refusal;
+        }
+
+        private String chargeAndRun(InternalClient writer) {
+            long bytes = writer.parsedBytesMax();
+            if (!holdsWithin(ROOM_NS_MAX, () -> parsedCommands.tryCharge(bytes))) {
+                return NO_MEMORY;
+            }
+            try {
+                return run(writer);
+            } finally {
+                parsedCommands.release(bytes);
+            }
         }
 
         private static String run(InternalClient writer) {
