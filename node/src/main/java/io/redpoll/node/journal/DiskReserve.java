@@ -70,7 +70,10 @@ public final class DiskReserve implements AutoCloseable {
         space = disk.space(disk.exists(config.path()) ? config.path() : config.directory());
         isOpen = true;
         smallFilesBytes = Math.min(SMALL_FILES_BYTES_MAX, space.totalBytes() / 32);
-        heldBytes = space.resize(smallFilesBytes) ? smallFilesBytes : 0;
+        heldBytes = Math.min(smallFilesBytes, space.freeBytes());
+        while (heldBytes > 0 && !space.resize(heldBytes)) {
+            heldBytes = Math.max(0, heldBytes - PIECE_BYTES);
+        }
         configure(config);
     }
 
