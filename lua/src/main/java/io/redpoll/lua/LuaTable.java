@@ -21,7 +21,9 @@ public final class LuaTable {
     private static final int[] NO_NEXT = {-1};
     private static final int OBJECT_BYTES = 64;
     private static final int ARRAY_SLOT_BYTES = 20;
-    private static final int NODE_BYTES = 32;
+
+    /// Three array elements, and a boxed number each as key and as value.
+    private static final int NODE_BYTES = 44;
 
     /// The array part: the values of the keys 1 to `array.length`.
     @Nullable

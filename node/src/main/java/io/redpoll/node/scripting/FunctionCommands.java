@@ -29,6 +29,7 @@ import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -139,9 +140,7 @@ public final class FunctionCommands implements Family {
         }
         int keys = ScriptArguments.keys(call);
         ScriptArguments.requireRoom(call, memoryMax.getAsLong());
-        if (library.memory().isEmpty()) {
-            throw CommandException.error("library " + library.name() + " uses too much memory: load it again");
-        }
+        requireLoaded(library);
         scripts.run(call, function.name(), function.flags(), mustRead, function.history(), new Scripts.Body() {
             @Override
             public boolean isFunction() {
@@ -156,6 +155,8 @@ public final class FunctionCommands implements Family {
             @Override
             public @Nullable Object[] run(LuaRun run) {
                 awaitTurn(library, call, run);
+                // The previous call may have got the library unloaded, and this one must not keep its variables alive.
+                requireLoaded(Objects.requireNonNullElse(functions.withFunction(name), library));
                 var keyTable = LuaTable.of(run, ScriptArguments.strings(call, 3, 3 + keys));
                 var arguments = LuaTable.of(run, ScriptArguments.strings(call, 3 + keys, call.count()));
                 return run.call(function.body(), keyTable, arguments);
@@ -167,15 +168,13 @@ public final class FunctionCommands implements Family {
                 if (!library.turn().isHeldByCurrentThread()) {
                     return;
                 }
-                boolean isCounted;
                 try {
                     long allocatedBytes = run.allocatedBytes() + ScriptArguments.bytes(call);
-                    isCounted = library.memory().ran(allocatedBytes, functions.uncountedBytesMax());
+                    if (library.memory().ran(allocatedBytes, functions.uncountedBytesMax())) {
+                        functions.enforceLimit();
+                    }
                 } finally {
                     library.turn().unlock();
-                }
-                if (isCounted) {
-                    functions.enforceLimit();
                 }
             }
 
@@ -185,6 +184,12 @@ public final class FunctionCommands implements Family {
                 return !hasBegun || library.variables().areUnchanged();
             }
         });
+    }
+
+    private static void requireLoaded(FunctionLibrary library) {
+        if (library.memory().isEmpty()) {
+            throw CommandException.error("library " + library.name() + " uses too much memory: load it again");
+        }
     }
 
     /// Locks a library. An event loop does not wait for a slow function of it.
