@@ -18,6 +18,7 @@ import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
@@ -99,7 +100,7 @@ final class TlsHandshakes {
             displaced.close(); // as in Redis, because no error can be sent before the handshake
         }
         var encryption = context.newHandler(channel.alloc());
-        boolean isNative = encryption.engine() instanceof ReferenceCountedOpenSslEngine;
+        boolean isNative = isNative(encryption);
         addPending(channel, isNative ? NATIVE_ENGINE_HEAP_BYTES : JDK_ENGINE_HEAP_BYTES);
         channel.closeFuture().addListener(closed -> removePending(channel));
         if (!isNative) {
@@ -107,6 +108,10 @@ final class TlsHandshakes {
         }
         var growth = new GrowthCheck(isNative ? 0 : JDK_HEAP_PER_BYTE);
         channel.pipeline().addLast(growth, encryption, new Handshake(encryption));
+    }
+
+    private static boolean isNative(SslHandler encryption) {
+        return encryption.engine() instanceof ReferenceCountedOpenSslEngine;
     }
 
     /// Removes a pending connection; null if there is room for another one.
@@ -214,7 +219,7 @@ final class TlsHandshakes {
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
             if (event instanceof SslHandshakeCompletionEvent handshake) {
-                if (handshake.isSuccess() && certificateCount() > CERTIFICATES_MAX) {
+                if (handshake.isSuccess() && isTooLarge()) {
                     encryption.engine().getSession().invalidate();
                     sessions.reject();
                     context.channel().close();
@@ -236,6 +241,12 @@ final class TlsHandshakes {
             } else {
                 context.fireUserEventTriggered(event);
             }
+        }
+
+        /// The JDK keeps what the client has sent in the heap, and only the garbage collector knows its size.
+        private boolean isTooLarge() {
+            return certificateCount() > CERTIFICATES_MAX
+                    || (!isNative(encryption) && !MeasuredHeap.hasRoomForClient(0));
         }
 
         private int certificateCount() {

@@ -168,7 +168,9 @@ public final class TlsContext implements AutoCloseable {
             if (context.tickets() != null) {
                 context.tickets().renewIfDue();
             }
-            var handler = context.ssl().newHandler(allocator);
+            var handler = context.ssl() instanceof JdkSslContext jdk
+                    ? new JdkSslHandler(jdk.newEngine(allocator))
+                    : context.ssl().newHandler(allocator);
             handler.setHandshakeTimeoutMillis(HANDSHAKE_MS_MAX);
             handler.setWrapDataSize(ENCRYPTED_TOGETHER_BYTES);
             keepLittle(handler);

@@ -1,6 +1,7 @@
 package io.redpoll.node.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -11,6 +12,7 @@ import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.TestAuthority;
 import io.redpoll.testing.Tier;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -189,6 +191,27 @@ class TlsStrangersTest {
             for (var socket : sockets) {
                 socket.close();
             }
+        }
+    }
+
+    /// Requests for new keys stand in for the parts of a long handshake message, which no client library sends.
+    @Test
+    void theJdksTlsLimitsHandshakeMessagesAfterTheHandshake() throws IOException {
+        try (var server = new TlsServer(directory, "--tls-ciphersuites", "TLS_AES_256_GCM_SHA384");
+                var socket = (SSLSocket) server.client().getSocketFactory().createSocket("localhost", server.port())) {
+            var client = new RespClient(socket);
+            for (int i = 0; i < 300; i++) {
+                socket.startHandshake();
+                assertEquals("+PONG", client.ask("PING"));
+            }
+            assertThrows(IOException.class, () -> {
+                for (int i = 0; i < 300; i++) {
+                    socket.startHandshake();
+                }
+                if (client.ask("PING").equals("(closed)")) {
+                    throw new EOFException();
+                }
+            });
         }
     }
 
