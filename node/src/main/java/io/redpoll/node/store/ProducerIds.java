@@ -54,6 +54,10 @@ public final class ProducerIds {
     public void add(Slice producer, Slice id, StreamId entry) {
         long block = block();
         Memory.putLong(block + StreamProducers.ADDED, Memory.getLong(block + StreamProducers.ADDED) + 1);
+        if (streams.isReplaying() && isOld(block, entry.ms())) {
+            streams.noteChange();
+            return; // the master may have cleaned it up, and its order of cleaning is in no snapshot
+        }
         long list = Memory.getLong(block + LIST);
         long of = NamedBlocks.find(list, producer);
         if (of == 0) {

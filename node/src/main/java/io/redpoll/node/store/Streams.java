@@ -140,7 +140,11 @@ public final class Streams {
     /// The time of the command, or the current time during replay. Used for the times at which consumers were last
     /// seen.
     public long nowMs() {
-        return access.nowMs() == Access.BEFORE_ALL ? access.clockMs() : access.nowMs();
+        return isReplaying() ? access.clockMs() : access.nowMs();
+    }
+
+    boolean isReplaying() {
+        return access.nowMs() == Access.BEFORE_ALL;
     }
 
     /// Whether there is an entry with that id.

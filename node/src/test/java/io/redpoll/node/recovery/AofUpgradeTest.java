@@ -86,6 +86,18 @@ class AofUpgradeTest {
         assertHolds("XRANGE s - +", "[[$1-1, [$f, $v]], [$1-2, [$f, $v]]]");
     }
 
+    /// The master may have dropped them at once, and so may never have had room for all of them.
+    @Test
+    void expiredIdsOfProducersAreNotLoaded() throws IOException {
+        Files.write(
+                directory.resolve("appendonly.aof"), commands("SELECT 0", "XADD s 1-1 f v", "XIDMPRECORD s p a 1-1"));
+        try (var node = node("yes");
+                var client = new RespClient(node.port())) {
+            var info = client.ask("XINFO STREAM s");
+            assertTrue(info.contains("$iids-tracked, :0, $iids-added, :1"), info);
+        }
+    }
+
     @Test
     void itMayBeginWithASnapshotAndEndInTheMiddleOfACommand() throws IOException {
         try (var node = node("no");
