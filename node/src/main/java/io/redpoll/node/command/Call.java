@@ -118,10 +118,7 @@ public final class Call implements Arguments {
         for (int i = 0; i < slices; i++) {
             arguments[i].point(requests.address(request, i), requests.length(request, i));
         }
-        if (recorded > 0) {
-            recorded = 0;
-            record.clear();
-        }
+        clearRecord();
         recordsNothing = false;
         isRecordComplete = false;
         secrets = 0;
@@ -142,10 +139,7 @@ public final class Call implements Arguments {
         for (int i = 0; i < slices; i++) {
             arguments[i].point(given[i]);
         }
-        if (recorded > 0) {
-            recorded = 0;
-            record.clear();
-        }
+        clearRecord();
         recordsNothing = false;
         isRecordComplete = false;
         secrets = 0;
@@ -473,6 +467,14 @@ public final class Call implements Arguments {
     /// The commands that were written with [#journalAs].
     public RespWriter record() {
         return record;
+    }
+
+    /// Drops what was written with [#journalAs], and frees a large buffer.
+    public void clearRecord() {
+        if (recorded > 0) {
+            recorded = 0;
+            record.clear();
+        }
     }
 
     public boolean recordsNothing() {

@@ -63,7 +63,9 @@ final class CommandJournaller {
         }
         if (call.recorded() > 0) {
             var record = call.record();
-            return append(db, slot, call.recorded(), record.address(), record.size());
+            long position = append(db, slot, call.recorded(), record.address(), record.size());
+            call.clearRecord();
+            return position;
         }
         return address == 0 || call.command().isRenamed()
                 ? recordArguments(call, db, slot)
@@ -188,6 +190,7 @@ final class CommandJournaller {
         }
         select(db);
         group.raw(address, length);
+        groupRoom.grow(group.size()); // for the journal's copy, because the command's reservation ends first
         groupCount += commands;
         return 0;
     }

@@ -114,6 +114,11 @@ public final class MemoryCeiling {
         return fits;
     }
 
+    /// Like [#tryReserve(long)], even if it does not fit.
+    void reserve(long moreBytes) {
+        reservedBytes.addAndGet(moreBytes);
+    }
+
     /// Ends a reservation, when its memory has been filled or is not needed any more.
     public synchronized void release(long reserved) {
         if (bytes != 0) {
