@@ -34,7 +34,7 @@ class LimitedProcessTest {
 
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
-        node = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes");
+        node = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--enable-debug-command", "yes");
         client = new RespClient(node.port);
         assertEquals("+OK", client.ask("SET precious 1"));
     }
@@ -103,6 +103,21 @@ class LimitedProcessTest {
         long before = client.info("master_repl_offset");
 
         assertEquals("$nil", client.ask(loop.formatted("PFCOUNT', k .. i")));
+
+        assertTrue(client.info("master_repl_offset") - before < 2_000_000);
+    }
+
+    @Test
+    void expiredKeysOfASortPatternAddLittleToTheRecordOfAScript() throws IOException {
+        var script = "EVAL \"local k = string.rep('k', 6e4) %s\" 0";
+        assertEquals("+OK", client.ask("DEBUG SET-ACTIVE-EXPIRE 0"));
+        client.ask(script.formatted(
+                "for i = 1, 100 do redis.call('RPUSH', 'list', i) redis.call('SET', k .. i, 1, 'PX', 1) end"));
+        client.ask("SET last 1 PX 1");
+        Await.until("the keys have expired", () -> client.ask("EXISTS last").equals(":0"));
+        long before = client.info("master_repl_offset");
+
+        assertEquals(":100", client.ask(script.formatted("return #redis.call('SORT', 'list', 'BY', k .. '*')")));
 
         assertTrue(client.info("master_repl_offset") - before < 2_000_000);
     }
