@@ -44,7 +44,7 @@ final class IncrementalAofFile {
             AofBatch.FullDisk full)
             throws IOException {
         disk.delete(path);
-        var increment = new IncrementalAofFile(entry, disk.append(path), 0, 0);
+        var increment = new IncrementalAofFile(entry, createWhenThereIsRoom(disk, path, full), 0, 0);
         batch.beginFile(position, epochs.epoch());
         for (var start : epochs.starts()) {
             batch.add(Annotation.history(start));
@@ -53,6 +53,17 @@ final class IncrementalAofFile {
         increment.append(batch, full);
         increment.sync();
         return increment;
+    }
+
+    private static Disk.DiskFile createWhenThereIsRoom(Disk disk, Path path, AofBatch.FullDisk full)
+            throws IOException {
+        while (true) {
+            try {
+                return disk.append(path);
+            } catch (DiskFullException error) {
+                full.awaitRoom(error);
+            }
+        }
     }
 
     Manifest.Entry entry() {

@@ -45,6 +45,10 @@ public final class PersistenceCommands implements Family {
     /// Replies with a status message, or with an error if a rewrite is in progress. If `appendonly` is off, the
     /// resulting files contain the data of that moment.
     void bgrewriteaof(Call call) {
+        if (!rewriter.isRunning() && rewriter.mustPause()) {
+            throw CommandException.error(
+                    "Can't execute an AOF background rewriting: too many have failed, try again later");
+        }
         if (!rewriter.request()) {
             throw CommandException.REWRITE_IN_PROGRESS;
         }

@@ -37,6 +37,9 @@ public final class Rewriter implements AutoCloseable {
     private static final long DELAY_NS = TimeUnit.MINUTES.toNanos(1);
     private static final long DELAY_NS_MAX = TimeUnit.HOURS.toNanos(1);
 
+    /// So many rewrites in a row may fail or be cancelled before [#mustPause()].
+    private static final int UNFINISHED_MAX = 100;
+
     private final Supplier<SnapshotConfig> snapshots;
     private final Supplier<EvictionPolicy> policy;
     private final String redisVersion;
@@ -61,6 +64,9 @@ public final class Rewriter implements AutoCloseable {
 
     /// Consecutive failures; cancelled rewrites do not count. Written by the thread that rewrites.
     private final AtomicInteger failures = new AtomicInteger();
+
+    /// Like `failures`, with the cancelled rewrites.
+    private final AtomicInteger unfinished = new AtomicInteger();
 
     private volatile long lastFailedNs;
     private volatile long beganNs;
@@ -93,7 +99,7 @@ public final class Rewriter implements AutoCloseable {
     /// attempt waits for a minute; after each further failure twice as long, up to an hour.
     public void requestIfDue() {
         var writer = recovery.writer();
-        if (writer != null && !isRunning() && !isHeldBack() && (isNewWanted || writer.isRewriteDue())) {
+        if (writer != null && !isRunning() && !isHeldBack() && !mustPause() && (isNewWanted || writer.isRewriteDue())) {
             LOG.log(
                     Level.INFO,
                     "Starting automatic rewriting of AOF: {0} bytes, {1} when it was last rewritten",
@@ -106,6 +112,13 @@ public final class Rewriter implements AutoCloseable {
         int further = failures.get() - FAILURES_MAX;
         return further >= 0
                 && time.nowNs() - lastFailedNs < Math.min(DELAY_NS_MAX, DELAY_NS << Math.min(further, Byte.SIZE));
+    }
+
+    /// Whether no rewrite should begin now, not even for BGREWRITEAOF. Each unfinished one leaves a file, so a long
+    /// series of them would use up the disk's inodes. The pause grows by a second with each of them.
+    public boolean mustPause() {
+        int further = unfinished.get() - UNFINISHED_MAX;
+        return further > 0 && time.nowNs() - beganNs < TimeUnit.SECONDS.toNanos(further);
     }
 
     /// Begins a rewrite.
@@ -249,6 +262,7 @@ public final class Rewriter implements AutoCloseable {
     private synchronized void end(boolean failed) {
         lastSeconds = (time.nowNs() - beganNs) / 1_000_000_000;
         lastFailed = failed;
+        unfinished.set(failed ? unfinished.get() + 1 : 0);
         if (!failed) {
             failures.set(0);
             lastEndedMs = clock.nowMs();

@@ -180,6 +180,26 @@ class DiskReserveTest {
     }
 
     @Test
+    void aLongSeriesOfFailedRewritesIsSlowedDown() throws IOException {
+        var server = new Server("");
+        assertEquals("+OK", server.client.ask("SET large " + LARGE));
+        assertEquals("+OK", server.client.ask("CONFIG SET rdbcompression no"));
+        Await.info(server.client, "persistence", "aof_buffer_length:0");
+        server.disk.room(1 << 20);
+
+        int attempts = 0;
+        while (attempts < 150 && server.client.ask("BGREWRITEAOF").startsWith("+")) {
+            attempts++;
+            Await.info(server.client, "persistence", "aof_rewrite_in_progress:0\\r\\naof_rewrite_scheduled:0");
+        }
+
+        assertTrue(attempts > 100 && attempts < 150, attempts + " attempts");
+        server.makeRoom();
+        Await.until("it is accepted", () -> server.client.ask("BGREWRITEAOF").startsWith("+"));
+        Await.info(server.client, "persistence", "aof_last_bgrewrite_status:ok");
+    }
+
+    @Test
     void switchingTheFileOffLetsWritesContinue() throws IOException {
         var server = new Server("");
         var writer = server.connect();
