@@ -9,16 +9,20 @@ import io.grpc.StatusOr;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
 
 /// Resolves host names that gRPC refuses because they are not allowed in a URI, such as `redis_master`. Services in
 /// Compose files often have such names, and the system's resolver accepts them.
 final class UncheckedHostResolver extends NameResolver {
     private static final String SCHEME = "unchecked-host";
+    private static final Pattern PLAIN_HOST = Pattern.compile("[-A-Za-z0-9.:%\\[\\]]*");
 
     static {
         NameResolverRegistry.getDefaultRegistry().register(new Provider());
@@ -33,12 +37,12 @@ final class UncheckedHostResolver extends NameResolver {
     }
 
     static boolean isNeeded(String host) {
-        return host.indexOf('_') >= 0;
+        return !PLAIN_HOST.matcher(host).matches();
     }
 
     /// The gRPC target string that makes a channel use this resolver for the host.
     static String target(String host, int port) {
-        return SCHEME + ":///" + host + ":" + port;
+        return SCHEME + ":///" + URLEncoder.encode(host, StandardCharsets.UTF_8) + ":" + port;
     }
 
     @Override
