@@ -11,6 +11,7 @@ import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.util.ReferenceCountUtil;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.node.command.User;
@@ -96,8 +97,7 @@ final class TlsHandshakes {
 
     void accept(Channel channel) {
         for (var displaced = displace(); displaced != null; displaced = displace()) {
-            sessions.reject();
-            displaced.close(); // as in Redis, because no error can be sent before the handshake
+            reject(displaced);
         }
         var encryption = context.newHandler(channel.alloc());
         boolean isNative = isNative(encryption);
@@ -169,9 +169,14 @@ final class TlsHandshakes {
         if (channel.pipeline().get(ClientConnection.class) == null) {
             removePending(channel);
         } else if (!tryEstablish(channel)) {
-            sessions.reject();
-            channel.close();
+            reject(channel);
         }
+    }
+
+    /// Closes a connection without a reply, as Redis does, because no error can be sent before the handshake.
+    private void reject(Channel channel) {
+        sessions.reject();
+        channel.close();
     }
 
     /// Sits before the TLS handler until the handshake is complete. A client without any key can send certificates
@@ -188,6 +193,12 @@ final class TlsHandshakes {
         public void channelRead(ChannelHandlerContext context, Object message) {
             int bytes = ((ByteBuf) message).readableBytes();
             receivedBytes += bytes;
+            // A closed connection frees its handshake only after the loop has read from all others.
+            if (receivedBytes > UNCHARGED_BYTES_MAX && !tryGrow(context.channel(), 0)) {
+                ReferenceCountUtil.release(message);
+                reject(context.channel());
+                return;
+            }
             context.fireChannelRead(message);
             var encryption = context.pipeline().get(SslHandler.class);
             if (encryption == null) {
@@ -197,8 +208,7 @@ final class TlsHandshakes {
             if (encryption.handshakeFuture().isDone()) {
                 context.pipeline().remove(this);
             } else if (!tryGrow(context.channel(), heapPerByte * chargedBytes)) {
-                sessions.reject();
-                context.channel().close();
+                reject(context.channel());
             }
         }
     }
@@ -221,8 +231,7 @@ final class TlsHandshakes {
             if (event instanceof SslHandshakeCompletionEvent handshake) {
                 if (handshake.isSuccess() && isTooLarge()) {
                     encryption.engine().getSession().invalidate();
-                    sessions.reject();
-                    context.channel().close();
+                    reject(context.channel());
                 } else if (handshake.isSuccess()) {
                     var channel = context.channel();
                     if (!tryEstablish(channel)) {
