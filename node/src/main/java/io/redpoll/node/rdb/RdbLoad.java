@@ -20,9 +20,6 @@ public final class RdbLoad {
     private static final Logger LOG = Logger.getLogger(RdbLoad.class.getName());
     private static final long SUM_BYTES = 1 << 20;
 
-    /// The smallest entry: type, key and value, with a length each.
-    private static final int ENTRY_BYTES_MIN = 4;
-
     private final Path path;
     private final long address;
     private final RdbReader reader;
@@ -36,7 +33,6 @@ public final class RdbLoad {
     private long sum;
     private long summed;
     private int database;
-    private long keysExpected;
     private final List<byte[]> libraries = new ArrayList<>();
     private @Nullable SavedPosition position;
     private BooleanSupplier givenUp = () -> false;
@@ -136,9 +132,8 @@ public final class RdbLoad {
         switch (code) {
             case RdbOpcode.SELECT_DATABASE -> select(reader.count());
             case RdbOpcode.RESIZE_DATABASE -> {
-                // Each key takes a few bytes of the file. Capping the count by the file's size keeps a damaged count
-                // from reserving too much memory.
-                keysExpected = Math.min(reader.count(), reader.left() / ENTRY_BYTES_MIN);
+                // Each slot has a table of its own, and these totals do not say how the keys are distributed.
+                reader.count();
                 reader.count();
             }
             case RdbOpcode.AUX -> aux(reader.key().toString(), new String(reader.text(), StandardCharsets.UTF_8));
@@ -169,7 +164,6 @@ public final class RdbLoad {
                     + " here (databases)");
         }
         database = (int) number;
-        keysExpected = 0;
     }
 
     private void aux(String name, String text) {
@@ -199,7 +193,7 @@ public final class RdbLoad {
     /// @param code its first byte, which has been read already
     private void entry(int code) throws IOException, RdbException {
         if (part == null) {
-            part = new RdbPart(database, keysExpected, reader.position() - 1);
+            part = new RdbPart(database, reader.position() - 1);
         }
         int type = code;
         while (RdbPartLoader.isAttribute(type)) {

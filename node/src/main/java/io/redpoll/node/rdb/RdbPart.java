@@ -13,18 +13,14 @@ final class RdbPart {
     final int database;
     final long from;
 
-    /// The number of keys in the whole database; 0 if unknown.
-    final long keysExpected;
-
     private long to;
     private int count;
     private int[] starts = new int[64];
     private int[] keys = new int[64];
 
     /// @param from position in the file where the part begins
-    RdbPart(int database, long keysExpected, long from) {
+    RdbPart(int database, long from) {
         this.database = database;
-        this.keysExpected = keysExpected;
         this.from = from;
         this.to = from;
     }

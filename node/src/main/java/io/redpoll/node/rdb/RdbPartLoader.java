@@ -3,7 +3,6 @@ package io.redpoll.node.rdb;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Strings;
-import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 
 /// Puts the entries of [RdbPart]s into a keyspace. Used by one thread at a time, which holds no slot lock.
@@ -74,7 +73,7 @@ final class RdbPartLoader implements AutoCloseable {
                 }
                 if (entry == slotEnd) {
                     slotEnd = slotEnd(part, entry);
-                    access.expect(Math.max(part.keysExpected / HashSlot.COUNT, slotEnd - entry));
+                    access.expect(slotEnd - entry);
                 }
                 int slot = slots[entry];
                 int end = Math.min(slotEnd, entry / BATCH * BATCH + BATCH);

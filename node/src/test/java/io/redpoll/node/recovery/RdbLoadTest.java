@@ -213,6 +213,22 @@ class RdbLoadTest {
         }
     }
 
+    /// Most of the announced keys may have one hash tag, so the other slots must not get room for their average.
+    @Test
+    void theAnnouncedNumberOfKeysTakesNoMemory() throws IOException {
+        var file = new ByteArrayOutputStream();
+        file.writeBytes(bytes("REDIS0007", 0xfe, 0, 0xfb, 0x80, 1, 0, 0, 0, 0));
+        for (int i = 10_000; i < 20_000; i++) {
+            file.writeBytes(bytes(0, 5, "" + i, 1, "v"));
+        }
+        file.writeBytes(bytes(0, 1, "k", 0x80, 0, 0x80, 0, 0, "v".repeat(8 << 20), 0xff));
+
+        load(file.toByteArray(), true, keyspace);
+
+        assertEquals(10_001, keyspace.size(0));
+        assertTrue(SLAB.usedExactly() - before < 12 << 20, SLAB.usedExactly() - before + " bytes");
+    }
+
     private static byte[] bytes(Object... parts) {
         var out = new ByteArrayOutputStream();
         for (var part : parts) {
