@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class UncheckedHostResolverTest {
     @ParameterizedTest
-    @ValueSource(strings = {"no_such.invalid", "#", "a#b.invalid", "a/b?c.invalid", "a@b.invalid", "_%.invalid"})
+    @ValueSource(strings = {"no_such.invalid", "#", "/", "a#b.invalid", "a/b?c.invalid", "a@b.invalid", "_%.invalid"})
     void aHostThatIsNotValidInAUriIsJustUnknown(String host) {
         var channel = PeerChannels.anonymous().to(host, 1).build();
         try {

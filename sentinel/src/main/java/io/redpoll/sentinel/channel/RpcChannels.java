@@ -406,7 +406,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private ManagedChannel open(String host, int port, PeerLogin login) {
         try {
             return build(checked(host), port, login);
-        } catch (IllegalArgumentException | IndexOutOfBoundsException invalid) {
+        } catch (RuntimeException invalid) { // gRPC throws several kinds for an invalid address
             return build(INVALID_HOST, 1, login);
         }
     }
