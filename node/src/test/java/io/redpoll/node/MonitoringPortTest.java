@@ -2,12 +2,14 @@ package io.redpoll.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.TestAuthority;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -20,6 +22,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -171,6 +175,15 @@ class MonitoringPortTest {
             var request = HttpRequest.newBuilder(URI.create("https://localhost:" + port + "/metrics"));
             assertEquals(
                     200, secure.send(request.build(), BodyHandlers.ofString()).statusCode());
+
+            try (var socket =
+                    (SSLSocket) authority.client(null).getSocketFactory().createSocket("localhost", port)) {
+                var longHello = socket.getSSLParameters();
+                var protocols = Collections.nCopies(40, "x".repeat(200));
+                longHello.setApplicationProtocols(protocols.toArray(String[]::new));
+                socket.setSSLParameters(longHello);
+                assertThrows(IOException.class, socket::startHandshake);
+            }
         }
     }
 

@@ -103,7 +103,8 @@ public final class HttpListener implements AutoCloseable {
             return;
         }
         if (tls != null) {
-            channel.pipeline().addLast(new KeyUpdateLimit(), tls.newHandler(channel.alloc()));
+            var encryption = tls.newHandler(channel.alloc());
+            channel.pipeline().addLast(new KeyUpdateLimit(), new HandshakeSizeLimit(encryption), encryption);
         }
         var connection = new HttpConnection(channel, limits, handler, threads, connections::remove);
         connections.add(connection);
