@@ -227,7 +227,7 @@ final class KeyTable {
         boolean fits = hasSpare
                 ? bytes <= KeyRecord.bytes(record)
                 : options == before && SizeClass.of(bytes) == SizeClass.of(KeyRecord.bytes(record));
-        if (!fits) {
+        if (!fits || (hasSpare && isCopiedWithoutSpare(record, valueLength))) {
             access.copying(record);
         }
         prepare();
@@ -258,6 +258,15 @@ final class KeyTable {
         keepOut(written);
         exchange(record, written);
         return written;
+    }
+
+    /// A snapshot does not keep the spare capacity. So a replica or a restart may need room for a copy where this node
+    /// does not, and this node must not accept more than they can repeat.
+    private static boolean isCopiedWithoutSpare(long record, int newLength) {
+        int keyLength = KeyRecord.keyLength(record);
+        long options = KeyRecord.options(record) & ~KeyRecord.SPARE;
+        return SizeClass.of(KeyRecord.bytes(options, keyLength, newLength))
+                != SizeClass.of(KeyRecord.bytes(options, keyLength, KeyRecord.valueLength(record)));
     }
 
     /// Changes the encoding and the length of the found record's value. The existing bytes are kept as far as they fit;
