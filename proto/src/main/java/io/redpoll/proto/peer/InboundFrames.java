@@ -6,8 +6,11 @@ import io.netty.buffer.UnpooledDirectByteBuf;
 import io.netty.buffer.UnpooledHeapByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// Gives gRPC each HTTP/2 frame in a buffer of its own, which is charged until gRPC releases it. Otherwise one byte of
 /// an incomplete message could keep a whole read buffer. Runs on the connection's event loop.
@@ -39,6 +42,7 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private final AtomicBoolean isPaused = new AtomicBoolean();
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
+    private @Nullable ChannelPipeline pipeline;
     private boolean hasPreface;
     private long queuedHeapBytes;
     private long queuedNativeBytes;
@@ -49,13 +53,23 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer) {
         this.usage = usage;
-        this.streams = new InboundStreams(usage, isPeerServer);
+        this.streams = new InboundStreams(usage, isPeerServer, this::hasStream);
         this.hasPreface = isPeerServer;
     }
 
     /// For an outgoing connection: a server sends only frames.
     static InboundFrames fromServer(PeerMemory.Usage usage) {
         return new InboundFrames(usage, true);
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        pipeline = context.pipeline();
+    }
+
+    private boolean hasStream(int id) {
+        var http2 = pipeline == null ? null : pipeline.get(Http2ConnectionHandler.class);
+        return http2 != null && http2.connection().stream(id) != null;
     }
 
     @Override
