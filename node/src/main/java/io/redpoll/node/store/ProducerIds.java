@@ -54,10 +54,6 @@ public final class ProducerIds {
     public void add(Slice producer, Slice id, StreamId entry) {
         long block = block();
         Memory.putLong(block + StreamProducers.ADDED, Memory.getLong(block + StreamProducers.ADDED) + 1);
-        if (streams.isReplaying() && isOld(block, entry.ms())) {
-            streams.noteChange();
-            return; // the master may have cleaned it up, and its order of cleaning is in no snapshot
-        }
         long list = Memory.getLong(block + LIST);
         long of = NamedBlocks.find(list, producer);
         if (of == 0) {
@@ -76,6 +72,9 @@ public final class ProducerIds {
         streams.noteChange();
         for (int i = 0; i < CLEANED_WITH_EACH; i++) {
             cleanNext(block, of);
+        }
+        if (streams.isReplaying()) {
+            clean(block, of, 0); // the master may have done so later, and its order of cleaning is in no snapshot
         }
     }
 
@@ -114,9 +113,14 @@ public final class ProducerIds {
         int index = next < NamedBlocks.count(list) ? (int) next : 0;
         long producer = NamedBlocks.at(list, index);
         Memory.putLong(block + NEXT, index + 1L);
+        clean(block, producer, except);
+    }
+
+    /// Removes the expired ids of a producer, and the producer itself if it has none left and is not `except`.
+    private void clean(long block, long producer, long except) {
         removeOld(block, producer, Integer.MAX_VALUE);
         if (producer != except && StreamProducers.byName(producer) == 0) {
-            Memory.putLong(block + LIST, NamedBlocks.remove(cache, list, producer));
+            Memory.putLong(block + LIST, NamedBlocks.remove(cache, Memory.getLong(block + LIST), producer));
             NamedBlocks.free(cache, producer);
         }
     }

@@ -86,15 +86,22 @@ class AofUpgradeTest {
         assertHolds("XRANGE s - +", "[[$1-1, [$f, $v]], [$1-2, [$f, $v]]]");
     }
 
-    /// The master may have dropped them at once, and so may never have had room for all of them.
+    /// The master may have dropped them at once. They still push out the ids that they did on the master.
     @Test
     void expiredIdsOfProducersAreNotLoaded() throws IOException {
         Files.write(
-                directory.resolve("appendonly.aof"), commands("SELECT 0", "XADD s 1-1 f v", "XIDMPRECORD s p a 1-1"));
+                directory.resolve("appendonly.aof"),
+                commands(
+                        "SELECT 0",
+                        "XADD s 1-1 f v",
+                        "XADD s 99999999999999-1 f v",
+                        "XCFGSET s IDMP-MAXSIZE 1",
+                        "XIDMPRECORD s p live 99999999999999-1",
+                        "XIDMPRECORD s p expired 1-1"));
         try (var node = node("yes");
                 var client = new RespClient(node.port())) {
             var info = client.ask("XINFO STREAM s");
-            assertTrue(info.contains("$iids-tracked, :0, $iids-added, :1"), info);
+            assertTrue(info.contains("$iids-tracked, :0, $iids-added, :2"), info);
         }
     }
 
