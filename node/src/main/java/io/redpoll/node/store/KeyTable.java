@@ -214,8 +214,8 @@ final class KeyTable {
     /// Changes the length of the found record's value. The existing bytes are kept as far as they fit; the caller must
     /// write the rest.
     ///
-    /// @param growing whether the value will probably keep growing, in which case a long value gets 50 % spare
-    ///     capacity
+    /// @param growing whether the value will probably keep growing, in which case a long value gets up to 50 %
+    ///     spare capacity
     long resize(long record, long newLength, boolean growing) {
         int valueLength = KeyRecord.checkedLength(newLength);
         int keyLength = KeyRecord.keyLength(record);
@@ -239,7 +239,9 @@ final class KeyTable {
         options = KeyRecord.options(keyLength, valueLength, expires, spare);
         bytes = KeyRecord.bytes(options, keyLength, valueLength);
         if (spare) {
-            bytes = SizeClass.round(bytes + (bytes >>> 1));
+            // The capacity depends only on the length, so that a replay never gets more than its master had.
+            long step = Long.highestOneBit(bytes) >>> 1;
+            bytes = Math.ceilDiv(bytes, step) * step;
         }
         long written = cache.allocate(bytes);
         KeyRecord.write(
