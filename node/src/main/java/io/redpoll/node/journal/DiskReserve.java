@@ -30,6 +30,8 @@ public final class DiskReserve implements AutoCloseable {
     /// How much is freed at a time. Little, because other programs may take it.
     private static final long PIECE_BYTES = 32 << 10;
 
+    private static final long BLOCK_BYTES = 4 << 10;
+
     private static final long REFILL_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /// What a piece is needed for.
@@ -70,11 +72,20 @@ public final class DiskReserve implements AutoCloseable {
         space = disk.space(disk.exists(config.path()) ? config.path() : config.directory());
         isOpen = true;
         smallFilesBytes = Math.min(SMALL_FILES_BYTES_MAX, space.totalBytes() / 32);
-        heldBytes = Math.min(smallFilesBytes, space.freeBytes());
-        while (heldBytes > 0 && !space.resize(heldBytes)) {
-            heldBytes = Math.max(0, heldBytes - PIECE_BYTES);
-        }
+        refillForSmallFiles();
         configure(config);
+    }
+
+    /// Takes as much of the part for small files as is free. Otherwise snapshots could use it up bit by bit.
+    synchronized void refillForSmallFiles() {
+        if (!isOpen || heldBytes >= smallFilesBytes) {
+            return;
+        }
+        long bytes = Math.min(smallFilesBytes, heldBytes + space.freeBytes());
+        while (bytes > heldBytes && !space.resize(bytes)) {
+            bytes -= BLOCK_BYTES;
+        }
+        heldBytes = Math.max(heldBytes, bytes);
     }
 
     /// Applies a change of `appendonly`.

@@ -3,10 +3,16 @@ package io.redpoll.node.journal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /// A disk that takes space from a [DiskReserve] when it is full: for the increments of the append-only file, for small
-/// files that are replaced as a whole, and for renaming. A failed fsync is never repeated.
+/// files that are replaced as a whole, and for renaming. These also wait for a file descriptor. A failed fsync is
+/// never repeated.
 public final class ReservingDisk extends ForwardingDisk {
+    private static final long DESCRIPTOR_WAIT_NS_MAX = TimeUnit.MINUTES.toNanos(1);
+    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
     private final DiskReserve reserve;
 
     public ReservingDisk(Disk disk, DiskReserve reserve) {
@@ -19,35 +25,61 @@ public final class ReservingDisk extends ForwardingDisk {
         if (!Manifest.isIncrement(path)) {
             return super.append(path);
         }
-        while (true) {
-            try {
-                return new Increment(super.append(path), reserve);
-            } catch (IOException e) {
-                reserve.release(e, DiskReserve.Use.SMALL_FILE);
-            }
-        }
+        return new Increment(repeat(() -> super.append(path)), reserve);
     }
 
     @Override
     public void replace(Path path, String text) throws IOException {
+        repeat(() -> {
+            super.replace(path, text); // each attempt writes a new file
+            return path;
+        });
+    }
+
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+        repeat(() -> {
+            super.rename(from, to);
+            return to;
+        });
+    }
+
+    @Override
+    public void syncDirectory(Path directory) throws IOException {
+        awaitDescriptor(() -> {
+            super.syncDirectory(directory);
+            return directory;
+        });
+    }
+
+    private interface Operation<T> {
+        T run() throws IOException;
+    }
+
+    private <T> T repeat(Operation<T> operation) throws IOException {
         while (true) {
             try {
-                super.replace(path, text); // each attempt writes a new file
-                return;
+                var result = awaitDescriptor(operation);
+                reserve.refillForSmallFiles();
+                return result;
             } catch (IOException e) {
                 reserve.release(e, DiskReserve.Use.SMALL_FILE);
             }
         }
     }
 
-    @Override
-    public void rename(Path from, Path to) throws IOException {
+    /// Connections that clients cause, as with CLUSTER MEET, may take all file descriptors for some seconds.
+    private static <T> T awaitDescriptor(Operation<T> operation) throws IOException {
+        long beganNs = System.nanoTime();
         while (true) {
             try {
-                super.rename(from, to);
-                return;
+                return operation.run();
             } catch (IOException e) {
-                reserve.release(e, DiskReserve.Use.SMALL_FILE);
+                if (!String.valueOf(e.getMessage()).contains("Too many open files")
+                        || System.nanoTime() - beganNs > DESCRIPTOR_WAIT_NS_MAX) {
+                    throw e;
+                }
+                LockSupport.parkNanos(RETRY_NS);
             }
         }
     }

@@ -162,7 +162,7 @@ final class StandaloneRole {
     }
 
     private void save(LastRole next) throws IOException {
-        if (!data.state().isClusterEnabled()) {
+        if (!data.state().isClusterEnabled() && !next.equals(last)) {
             next.save(directory, disk);
             last = next;
         }
