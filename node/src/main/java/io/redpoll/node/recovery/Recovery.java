@@ -368,7 +368,7 @@ public final class Recovery implements AutoCloseable {
         try {
             saved = new AofRollback(config, disk).cut(offset);
         } catch (IOException uncut) {
-            if (hasRoomForCopy()) {
+            if (hasRoomForReplay()) {
                 stopIfItFails(this::resume);
             } else {
                 loadAfterDeletion(this::reload);
@@ -385,7 +385,7 @@ public final class Recovery implements AutoCloseable {
                 new Object[] {Long.toString(lost), Long.toString(offset), String.valueOf(saved)});
         undoneBytes.add(lost);
         undoneFile = saved == null ? "" : saved.toString();
-        if (hasRoomForCopy()) {
+        if (hasRoomForReplay()) {
             stopIfItFails(this::reload);
         } else {
             loadAfterDeletion(this::reload);
@@ -398,6 +398,12 @@ public final class Recovery implements AutoCloseable {
         if (dispatch.state().is(ServingState.DISK_FULL)) {
             throw new IOException("No space left on device");
         }
+    }
+
+    /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger
+    /// than this data, so a process that the kernel would kill for that never tries.
+    private boolean hasRoomForReplay() {
+        return MemoryCeiling.LIMIT_BYTES == 0 && hasRoomForCopy();
     }
 
     /// Whether there is memory for a second copy of the current data.
@@ -509,7 +515,7 @@ public final class Recovery implements AutoCloseable {
         requireRoom();
         stopIfItFails(() -> {
             writing.close();
-            if (!hasRoomForCopy()) {
+            if (!hasRoomForReplay()) {
                 dispatch.keyspace().deleteAllLocked();
             }
             var fresh = keyspaces.get();
