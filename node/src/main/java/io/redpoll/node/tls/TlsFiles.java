@@ -54,6 +54,10 @@ final class TlsFiles {
 
     private static final int BORINGSSL_CURVE_BITS_MAX = 384;
 
+    static {
+        NestedParametersLimit.install();
+    }
+
     private TlsFiles() {}
 
     /// @throws TlsException with the directive and the reason
