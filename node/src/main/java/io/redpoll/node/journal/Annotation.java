@@ -148,8 +148,8 @@ record Annotation(String kind, Map<String, String> values) {
         return cutPrefix(batchCrc) + "offset=" + offset + " ";
     }
 
-    /// The start of the cut line of one batch. A value in the batch cannot imitate it, because a client does not know
-    /// the batch's checksum.
+    /// The start of the cut line of one batch. A value in the batch can imitate it only if its client can predict the
+    /// batch's checksum.
     static String cutPrefix(int batchCrc) {
         return MARK + CUT + " batch=" + AnnotationChecksum.digits(batchCrc) + " ";
     }
