@@ -2,113 +2,135 @@ package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.StreamId;
 import io.redpoll.proto.bytes.Memory;
-import java.util.ArrayList;
-import java.util.List;
 
-/// The pending entries of one consumer group while a stream is being read: the file first lists all of them, and then
-/// the entries of each consumer.
+/// Finds the pending entries of one consumer group while a stream is being read: the file first lists all of them in
+/// the order of their ids, and then the ids of each consumer.
+///
+/// The entries stay in the file, because a copy would need almost half as much memory as the group. This table has a
+/// row for each run of 16 entries:
 ///
 /// ```
-/// entry   0  id: ms · seq
-///        16  when it was delivered, in ms
-///        24  how many times; −1 once a consumer has it
+/// row  0  long  position of the run in the file
+///      8  long  one bit for each entry that a consumer has taken
 /// ```
 final class PendingTable implements AutoCloseable {
-    private static final int ENTRY_BYTES = 32;
-    private static final long TAKEN = -1;
+    private static final int RUN_ENTRIES = 16;
+    private static final int ROW_BYTES = 16;
+    private static final int TAKEN = 8;
 
-    /// The size of a buffer is an `int`, so a large table needs several.
-    private static final int CHUNK_ENTRIES = 1 << 16;
+    /// An id, the time of its delivery, and a count of one byte.
+    private static final int ENTRY_BYTES_MIN = 25;
 
-    private final List<RdbString> chunks = new ArrayList<>();
-    private long[] chunkAddresses = {};
+    /// The size of the table is an `int`.
+    private static final long ENTRIES_MAX = Integer.MAX_VALUE / ROW_BYTES * (long) RUN_ENTRIES;
+
+    private final RdbReader from;
+    private final RdbString memory = new RdbString();
+    private long table;
     private long count;
-    private long taken;
+    private long takenCount;
 
-    // The entry that was last assigned to a consumer.
-    private long found;
+    // The entry that was read last.
+    private long deliveredMs;
     private long deliveries;
 
-    /// Clears the table and makes room for this many entries.
-    void open(long entries) {
-        chunkAddresses = new long[Math.toIntExact(Math.ceilDiv(entries, CHUNK_ENTRIES))];
-        for (int i = 0; i < chunkAddresses.length; i++) {
-            if (i == chunks.size()) {
-                chunks.add(new RdbString());
-            }
-            int length = (int) Math.min(entries, CHUNK_ENTRIES) * ENTRY_BYTES;
-            chunkAddresses[i] = chunks.get(i).room(length).address();
-        }
-        count = 0;
-        taken = 0;
+    PendingTable(RdbReader from) {
+        this.from = from;
     }
 
-    /// Adds an entry, whose id must be higher than all others; returns false if it is not.
-    boolean add(StreamId id, long deliveredMs, long deliveries) {
-        if (count > 0 && !id.isAfter(idAt(count - 1))) {
+    /// Reads the list of a group; returns false if it is too long or not in order.
+    boolean readList() throws RdbException {
+        count = from.count();
+        takenCount = 0;
+        if (count > Math.min(from.left() / ENTRY_BYTES_MIN, ENTRIES_MAX)) {
             return false;
         }
-        long entry = entry(count++);
-        Memory.putLong(entry, id.ms());
-        Memory.putLong(entry + 8, id.seq());
-        Memory.putLong(entry + 16, deliveredMs);
-        Memory.putLong(entry + 24, deliveries < 0 ? Long.MAX_VALUE : deliveries); // unsigned in the file
+        table = memory.room((int) Math.ceilDiv(count, RUN_ENTRIES) * ROW_BYTES).address();
+        var last = StreamId.MIN;
+        for (long i = 0; i < count; i++) {
+            if (i % RUN_ENTRIES == 0) {
+                Memory.putLong(row(i / RUN_ENTRIES), from.position());
+                Memory.putLong(row(i / RUN_ENTRIES) + TAKEN, 0);
+            }
+            var id = readEntry();
+            if (i > 0 && !id.isAfter(last)) {
+                return false;
+            }
+            last = id;
+        }
         return true;
     }
 
-    /// Assigns an entry to a consumer; returns false if the entry does not exist or already has a consumer.
-    boolean take(StreamId id) {
+    /// Reads an id in the form that both lists have.
+    StreamId readId() throws RdbException {
+        long ms = Long.reverseBytes(from.littleEndian());
+        return new StreamId(ms, Long.reverseBytes(from.littleEndian()));
+    }
+
+    private StreamId readEntry() throws RdbException {
+        var id = readId();
+        deliveredMs = from.littleEndian();
+        deliveries = from.length();
+        return id;
+    }
+
+    /// Assigns an entry to a consumer; returns false if the entry does not exist or already has a consumer. Leaves the
+    /// reader where it was.
+    boolean take(StreamId id) throws RdbException {
+        long position = from.position();
+        boolean isTaken = count > 0 && take(id, findRun(id));
+        from.seek(position);
+        return isTaken;
+    }
+
+    /// The last run that does not begin after this id, or else the first one.
+    private long findRun(StreamId id) throws RdbException {
         long low = 0;
-        long high = count - 1;
-        while (low <= high) {
-            long middle = (low + high) >>> 1;
-            int order = idAt(middle).compareTo(id);
-            if (order == 0) {
-                found = entry(middle);
-                return take();
-            }
-            if (order < 0) {
-                low = middle + 1;
-            } else {
+        long high = (count - 1) / RUN_ENTRIES;
+        while (low < high) {
+            long middle = (low + high + 1) >>> 1;
+            from.seek(Memory.getLong(row(middle)));
+            if (readId().isAfter(id)) {
                 high = middle - 1;
+            } else {
+                low = middle;
+            }
+        }
+        return low;
+    }
+
+    private boolean take(StreamId id, long run) throws RdbException {
+        from.seek(Memory.getLong(row(run)));
+        long taken = Memory.getLong(row(run) + TAKEN);
+        for (int i = 0; i < Math.min(RUN_ENTRIES, count - run * RUN_ENTRIES); i++) {
+            if (readEntry().equals(id) && (taken & 1L << i) == 0) {
+                Memory.putLong(row(run) + TAKEN, taken | 1L << i);
+                takenCount++;
+                return true;
             }
         }
         return false;
     }
 
-    private boolean take() {
-        deliveries = Memory.getLong(found + 24);
-        if (deliveries == TAKEN) {
-            return false;
-        }
-        Memory.putLong(found + 24, TAKEN);
-        taken++;
-        return true;
-    }
-
     /// The delivery time of the most recently assigned entry.
     long deliveredMs() {
-        return Memory.getLong(found + 16);
+        return deliveredMs;
     }
 
     long deliveries() {
-        return deliveries;
+        return deliveries < 0 ? Long.MAX_VALUE : deliveries; // unsigned in the file
     }
 
     boolean isAllTaken() {
-        return taken == count;
+        return takenCount == count;
     }
 
-    private StreamId idAt(long index) {
-        return new StreamId(Memory.getLong(entry(index)), Memory.getLong(entry(index) + 8));
-    }
-
-    private long entry(long index) {
-        return chunkAddresses[(int) (index / CHUNK_ENTRIES)] + index % CHUNK_ENTRIES * ENTRY_BYTES;
+    private long row(long run) {
+        return table + ROW_BYTES * run;
     }
 
     @Override
     public void close() {
-        chunks.forEach(RdbString::close);
+        memory.close();
     }
 }

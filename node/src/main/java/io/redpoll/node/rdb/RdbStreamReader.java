@@ -27,9 +27,6 @@ final class RdbStreamReader implements AutoCloseable {
     /// The most ids for each producer that XCFGSET accepts.
     private static final int PRODUCER_IDS_MAX = 10_000;
 
-    /// The smallest size of a pending entry in the file: id, time, and a length.
-    private static final int PENDING_BYTES_MIN = 25;
-
     private final int type;
     private final RdbReader from;
     private final RdbSink sink;
@@ -39,7 +36,7 @@ final class RdbStreamReader implements AutoCloseable {
     private final Names consumerNames = new Names();
     private final PackedEntries chunk = new PackedEntries();
     private final Words words = new Words();
-    private final PendingTable pending = new PendingTable();
+    private final PendingTable pending;
 
     private StreamId last = StreamId.MIN;
     private long count;
@@ -48,6 +45,7 @@ final class RdbStreamReader implements AutoCloseable {
         this.type = type;
         this.from = from;
         this.sink = sink;
+        this.pending = new PendingTable(from);
     }
 
     void read() throws RdbException {
@@ -256,14 +254,16 @@ final class RdbStreamReader implements AutoCloseable {
         var delivered = lengths();
         long read = knowsReads ? from.length() : StreamGroup.UNKNOWN;
         sink.group(name, delivered, Math.max(read, StreamGroup.UNKNOWN)); // lower after an overflow
-        pending();
+        if (!pending.readList()) {
+            throw damaged();
+        }
         consumerNames.begin();
         for (long left = from.count(); left > 0; left--) {
             var consumer = consumerNames.next(from);
             long seenMs = from.littleEndian();
             sink.consumer(consumer, seenMs, knowsActivity(type) ? from.littleEndian() : seenMs);
             for (long own = from.count(); own > 0; own--) {
-                var id = rawId();
+                var id = pending.readId();
                 if (!pending.take(id)) {
                     throw damaged();
                 }
@@ -273,24 +273,6 @@ final class RdbStreamReader implements AutoCloseable {
         if (!pending.isAllTaken()) {
             throw damaged();
         }
-    }
-
-    private void pending() throws RdbException {
-        long entries = from.count();
-        if (entries > from.left() / PENDING_BYTES_MIN) {
-            throw damaged();
-        }
-        pending.open(entries);
-        for (long left = entries; left > 0; left--) {
-            if (!pending.add(rawId(), from.littleEndian(), from.length())) {
-                throw damaged();
-            }
-        }
-    }
-
-    private StreamId rawId() throws RdbException {
-        long ms = Long.reverseBytes(from.littleEndian());
-        return new StreamId(ms, Long.reverseBytes(from.littleEndian()));
     }
 
     /// Checks that names are in ascending order.

@@ -5,24 +5,37 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.store.StreamId;
-import org.junit.jupiter.api.Test;
+import java.lang.foreign.Arena;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PendingTableTest {
-    @Test
-    void eachEntryIsTakenOnceInGroupsOfAnySize() {
-        try (var table = new PendingTable()) {
-            for (int count : new int[] {3, 200_000, 0, 70_000}) {
-                table.open(count);
-                for (int i = 1; i <= count; i++) {
-                    assertTrue(table.add(new StreamId(i, 0), 2L * i, i));
-                }
+    private static final byte LENGTH_OF_32_BITS = (byte) 0x80;
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 15, 16, 17, 32, 10_000})
+    void eachEntryIsTakenOnce(int count) throws RdbException {
+        try (var arena = Arena.ofConfined()) {
+            var memory = arena.allocate(5 + 29L * count);
+            var file = memory.asByteBuffer().put(LENGTH_OF_32_BITS).putInt(count);
+            for (int i = 1; i <= count; i++) {
+                file.putLong(2L * i).putLong(0).putLong(Long.reverseBytes(3L * i));
+                file.put(LENGTH_OF_32_BITS).putInt(i);
+            }
+            try (var reader = new RdbReader(memory.address(), memory.byteSize());
+                    var table = new PendingTable(reader)) {
+                assertTrue(table.readList());
                 for (int i = count; i > 0; i--) {
-                    assertTrue(table.take(new StreamId(i, 0)));
-                    assertEquals(2L * i, table.deliveredMs());
+                    assertFalse(table.isAllTaken());
+                    assertFalse(table.take(new StreamId(2L * i + 1, 0)));
+                    assertTrue(table.take(new StreamId(2L * i, 0)));
+                    assertEquals(3L * i, table.deliveredMs());
                     assertEquals(i, table.deliveries());
+                    assertFalse(table.take(new StreamId(2L * i, 0)));
                 }
                 assertFalse(table.take(new StreamId(1, 0)));
                 assertTrue(table.isAllTaken());
+                assertTrue(reader.isAtEnd());
             }
         }
     }
