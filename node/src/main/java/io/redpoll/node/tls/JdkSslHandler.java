@@ -39,6 +39,10 @@ final class JdkSslHandler extends SslHandler {
     /// With the JDK's engine, each call decodes at most one record.
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws SSLException {
+        if (bytesWithoutData > BYTES_WITHOUT_DATA_MAX) {
+            in.skipBytes(in.readableBytes()); // Netty decodes the rest of a read even after the close
+            return;
+        }
         boolean isEstablished = handshakeFuture().isDone();
         int start = in.readerIndex();
         hasData = false;
