@@ -38,7 +38,7 @@ class ImageTest {
             container.awaitServer("");
             assertEquals("java", container.exec("cat", "/proc/1/comm"));
             assertEquals("Uid:\t999\t999\t999\t999", container.exec("grep", "Uid", "/proc/1/status"));
-            assertTrue(container.uses("/lib/standalone.aot"));
+            assertTrue(container.uses("/lib/server.aot"));
         }
     }
 
