@@ -96,7 +96,6 @@ public record EncodingConfig(
     }
 
     /// These settings with the limits at which collections take the least memory.
-    /// Streams get the defaults, because an entry shares its field names only with the first one of its node.
     EncodingConfig mostCompact() {
         long max = Long.MAX_VALUE;
         return new EncodingConfig(
@@ -108,8 +107,8 @@ public record EncodingConfig(
                 max,
                 max,
                 max,
-                DEFAULT.streamNodeBytesMax(),
-                DEFAULT.streamNodeEntriesMax(),
+                0,
+                0,
                 streamIdSeconds,
                 streamIdsMax,
                 hyperLogLogBytesMax);
