@@ -34,7 +34,11 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private static final int AVERAGE_BYTES_MIN = 4 << 10;
 
+    /// For each frame of a failed call, gRPC queues a task with a longer error text, until the first such task has run.
+    static final int FRAMES_AT_ONCE_MAX = 32;
+
     private final PeerMemory.Usage usage;
+    private final boolean yieldsToTasks;
     private final InboundStreams streams;
 
     /// How many bytes the frames that gRPC holds lack to reach the average.
@@ -44,22 +48,28 @@ final class InboundFrames extends ChannelDuplexHandler {
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
     private @Nullable ChannelPipeline pipeline;
     private boolean hasPreface;
+    private boolean isYielding;
+    private int framesAtOnce;
     private long queuedHeapBytes;
     private long queuedNativeBytes;
 
     InboundFrames(PeerMemory.Usage usage) {
-        this(usage, false);
+        this(usage, false, false);
     }
 
-    private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer) {
+    private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer, boolean yieldsToTasks) {
         this.usage = usage;
+        this.yieldsToTasks = yieldsToTasks;
         this.streams = new InboundStreams(usage, isPeerServer, this::hasStream);
         this.hasPreface = isPeerServer;
     }
 
     /// For an outgoing connection: a server sends only frames.
-    static InboundFrames fromServer(PeerMemory.Usage usage) {
-        return new InboundFrames(usage, true);
+    ///
+    /// @param yieldsToTasks whether the loop's tasks run after each [#FRAMES_AT_ONCE_MAX] frames. Frames that
+    ///     wait for them are lost if the connection ends
+    static InboundFrames fromServer(PeerMemory.Usage usage, boolean yieldsToTasks) {
+        return new InboundFrames(usage, true, yieldsToTasks);
     }
 
     @Override
@@ -86,7 +96,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     }
 
     private void passFrames(ChannelHandlerContext context) {
-        while (unread.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !shouldPause()) {
+        while (unread.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !isYielding && !shouldPause()) {
             int length = hasPreface ? HEADER_BYTES + unread.getUnsignedMedium(unread.readerIndex()) : PREFACE_BYTES;
             if (length > FRAME_BYTES_MAX) {
                 context.close();
@@ -102,11 +112,25 @@ final class InboundFrames extends ChannelDuplexHandler {
             hasPreface = true;
             var frame = allocate(context, length).writeBytes(unread, length);
             ScopedValue.where(CallCharges.READING, streams).run(() -> context.fireChannelRead(frame));
+            if (yieldsToTasks && ++framesAtOnce == FRAMES_AT_ONCE_MAX) {
+                isYielding = true;
+                resumeLater(context);
+            }
         }
         if (!unread.isReadable()) {
             releaseUnread();
         }
-        context.channel().config().setAutoRead(!isPaused.get());
+        context.channel().config().setAutoRead(!isPaused.get() && !isYielding);
+    }
+
+    /// Called on any thread.
+    private void resumeLater(ChannelHandlerContext context) {
+        context.executor().execute(() -> {
+            isYielding = false;
+            framesAtOnce = 0;
+            passFrames(context);
+            channelReadComplete(context);
+        });
     }
 
     /// Sets the flag before the check, so that a thread that releases a frame at the same time cannot miss it.
@@ -148,10 +172,7 @@ final class InboundFrames extends ChannelDuplexHandler {
         shortfallBytes.addAndGet(length - AVERAGE_BYTES_MIN);
         usage.charge(-BUFFER_OVERHEAD_BYTES, -length);
         if (!usage.isClosed() && !holdsTooMany() && isPaused.compareAndSet(true, false)) {
-            context.executor().execute(() -> {
-                passFrames(context);
-                channelReadComplete(context);
-            });
+            resumeLater(context);
         }
     }
 

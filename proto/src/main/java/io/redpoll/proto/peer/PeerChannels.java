@@ -107,18 +107,25 @@ public final class PeerChannels {
         }
         socket.pipeline().addLast(new UpgradeHandshake(login.get(), request, encryption != null));
         if (isBounded) {
-            socket.pipeline().addLast(new FramesAfterUpgrade());
+            socket.pipeline().addLast(new FramesAfterUpgrade(request.equals(PeerServer.REPLICATION_REQUEST)));
         }
         return socket;
     }
 
     /// Begins to charge the buffers of a connection when it has switched to HTTP/2.
     private static final class FramesAfterUpgrade extends ChannelInboundHandlerAdapter {
+        /// A replica must get the last writes of a master that has crashed, so its frames never wait for tasks.
+        private final boolean isReplication;
+
+        FramesAfterUpgrade(boolean isReplication) {
+            this.isReplication = isReplication;
+        }
+
         @Override
         public void channelActive(ChannelHandlerContext context) {
             var usage = MEMORY.open(true, context::close);
             context.channel().closeFuture().addListener(closed -> usage.close());
-            context.pipeline().addAfter(context.name(), null, InboundFrames.fromServer(usage));
+            context.pipeline().addAfter(context.name(), null, InboundFrames.fromServer(usage, !isReplication));
             context.fireChannelActive();
         }
     }
