@@ -48,8 +48,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
     private @Nullable ChannelPipeline pipeline;
     private boolean hasPreface;
-    private boolean isYielding;
-    private int framesAtOnce;
+    private int framesSinceYield;
     private long queuedHeapBytes;
     private long queuedNativeBytes;
 
@@ -96,7 +95,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     }
 
     private void passFrames(ChannelHandlerContext context) {
-        while (unread.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !isYielding && !shouldPause()) {
+        while (unread.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !isYielding() && !shouldPause()) {
             int length = hasPreface ? HEADER_BYTES + unread.getUnsignedMedium(unread.readerIndex()) : PREFACE_BYTES;
             if (length > FRAME_BYTES_MAX) {
                 context.close();
@@ -112,22 +111,24 @@ final class InboundFrames extends ChannelDuplexHandler {
             hasPreface = true;
             var frame = allocate(context, length).writeBytes(unread, length);
             ScopedValue.where(CallCharges.READING, streams).run(() -> context.fireChannelRead(frame));
-            if (yieldsToTasks && ++framesAtOnce == FRAMES_AT_ONCE_MAX) {
-                isYielding = true;
+            if (yieldsToTasks && ++framesSinceYield == FRAMES_AT_ONCE_MAX) {
                 resumeLater(context);
             }
         }
         if (!unread.isReadable()) {
             releaseUnread();
         }
-        context.channel().config().setAutoRead(!isPaused.get() && !isYielding);
+        context.channel().config().setAutoRead(!isPaused.get() && !isYielding());
+    }
+
+    private boolean isYielding() {
+        return framesSinceYield == FRAMES_AT_ONCE_MAX;
     }
 
     /// Called on any thread.
     private void resumeLater(ChannelHandlerContext context) {
         context.executor().execute(() -> {
-            isYielding = false;
-            framesAtOnce = 0;
+            framesSinceYield = 0;
             passFrames(context);
             channelReadComplete(context);
         });
