@@ -1,6 +1,7 @@
 package io.redpoll.sentinel;
 
 import io.redpoll.proto.net.BindAddresses;
+import io.redpoll.proto.net.HostLookups;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -68,7 +68,8 @@ final class OwnAddress {
     /// Connecting a datagram socket sends nothing, so this also works if the host is down.
     private static Optional<String> source(String host) {
         try (var socket = new DatagramSocket()) {
-            socket.connect(new InetSocketAddress(InetAddress.getByName(host), SOME_PORT));
+            socket.connect(
+                    new InetSocketAddress(HostLookups.MEMBERS.resolve(host).getFirst(), SOME_PORT));
             return Optional.of(socket.getLocalAddress())
                     .filter(address -> !address.isLoopbackAddress() && !address.isAnyLocalAddress())
                     .map(address -> withoutScope(address.getHostAddress()));
@@ -90,15 +91,19 @@ final class OwnAddress {
 
     /// Whether a host is this machine. If the name resolves to several addresses, one local address is enough.
     static boolean isHere(String host) throws SocketException {
-        try {
-            for (var address : InetAddress.getAllByName(host)) {
-                if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
-                    return true;
-                }
+        for (var address : addressesOf(host)) {
+            if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
+                return true;
             }
-            return false;
-        } catch (UnknownHostException notStartedYet) {
-            return false;
+        }
+        return false;
+    }
+
+    private static List<InetAddress> addressesOf(String host) {
+        try {
+            return HostLookups.MEMBERS.resolve(host);
+        } catch (IOException notStartedYet) {
+            return List.of();
         }
     }
 

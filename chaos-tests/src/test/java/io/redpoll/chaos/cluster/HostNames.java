@@ -22,7 +22,6 @@ public final class HostNames extends InetAddressResolverProvider {
         // A restarted server may have another address.
         Security.setProperty("networkaddress.cache.ttl", "0");
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
-        System.setProperty("networkaddress.cache.ttl", "0"); // read by gRPC
     }
 
     /// The name of a host in this domain.

@@ -7,12 +7,12 @@ import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.proto.net.BindAddresses;
+import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.rpc.ClientAddress;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.Set;
 
@@ -101,11 +101,8 @@ public final class NodeAnnouncement {
     /// connecting a datagram socket sends nothing.
     public static String addressTowards(HostAndPort other) throws IOException {
         try (var socket = new DatagramSocket()) {
-            var address = new InetSocketAddress(other.host(), other.port());
-            if (address.isUnresolved()) {
-                throw new UnknownHostException(other.host());
-            }
-            socket.connect(address);
+            var address = HostLookups.MEMBERS.resolve(other.host()).getFirst();
+            socket.connect(new InetSocketAddress(address, other.port()));
             return socket.getLocalAddress().getHostAddress();
         }
     }

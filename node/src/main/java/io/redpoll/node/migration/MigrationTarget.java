@@ -2,13 +2,13 @@ package io.redpoll.node.migration;
 
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.net.HostLookups;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
@@ -57,7 +57,8 @@ final class MigrationTarget implements AutoCloseable {
         var socket = new Socket();
         try {
             socket.setTcpNoDelay(true);
-            socket.connect(new InetSocketAddress(address.host(), address.port()), (int) timeoutMs);
+            socket.connect(
+                    HostLookups.STRANGERS.resolve(address.host(), address.port(), (int) timeoutMs), (int) timeoutMs);
             return new MigrationTarget(socket, tls.toServer(socket, address.host(), address.port()), timeoutMs, timer);
         } catch (IOException e) {
             socket.close();

@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.resp.SnapshotTransfer;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 
 /// The connection of a replica to its master's port for clients.
@@ -31,7 +31,7 @@ final class MasterConnection implements AutoCloseable {
     MasterConnection(Socket plain, Leader master, ReplicationConfig config, TlsContext tls, int timeoutMs)
             throws IOException {
         try {
-            plain.connect(new InetSocketAddress(master.host(), master.port()), timeoutMs);
+            plain.connect(HostLookups.MEMBERS.resolve(master.host(), master.port(), timeoutMs), timeoutMs);
             plain.setTcpNoDelay(true);
             plain.setSoTimeout(timeoutMs);
             socket = tls.toServer(plain, master.host(), master.port());

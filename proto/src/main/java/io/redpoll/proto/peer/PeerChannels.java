@@ -7,7 +7,6 @@ import io.grpc.Codec;
 import io.grpc.DecompressorRegistry;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -19,9 +18,11 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
+import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.NodeEntry;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,18 +37,24 @@ public final class PeerChannels {
     private final boolean isBounded;
     private final Supplier<PeerLogin> login;
     private final Supplier<@Nullable SslContext> tls;
+    private final Function<String, HostLookups> lookups;
 
     /// Both suppliers are called for each new connection.
     ///
     /// @param tls returns null if connections do not use TLS
     public PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tls) {
-        this(login, tls, true);
+        this(login, tls, _ -> HostLookups.MEMBERS, true);
     }
 
-    private PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tls, boolean isBounded) {
+    private PeerChannels(
+            Supplier<PeerLogin> login,
+            Supplier<@Nullable SslContext> tls,
+            Function<String, HostLookups> lookups,
+            boolean isBounded) {
         this.isBounded = isBounded;
         this.login = login;
         this.tls = tls;
+        this.lookups = lookups;
     }
 
     /// For connections without a login and without TLS.
@@ -57,12 +64,17 @@ public final class PeerChannels {
 
     /// Channels with the same TLS settings and another login.
     public PeerChannels as(PeerLogin other) {
-        return new PeerChannels(() -> other, tls, isBounded);
+        return new PeerChannels(() -> other, tls, lookups, isBounded);
+    }
+
+    /// Channels that choose the lookups for their host each time that they resolve it. The default is for members.
+    public PeerChannels resolvingWith(Function<String, HostLookups> chosen) {
+        return new PeerChannels(login, tls, chosen, isBounded);
     }
 
     /// Channels without memory limits, for a tool that receives the data of many nodes at once.
     public PeerChannels unbounded() {
-        return new PeerChannels(login, tls, false);
+        return new PeerChannels(login, tls, lookups, false);
     }
 
     /// The login of new connections.
@@ -86,10 +98,7 @@ public final class PeerChannels {
     }
 
     private NettyChannelBuilder builder(String host, int port, String request) {
-        var plain = InsecureChannelCredentials.create(); // TLS begins before gRPC does
-        var builder = UncheckedHostResolver.isNeeded(host)
-                ? NettyChannelBuilder.forTarget(UncheckedHostResolver.target(host, port), plain)
-                : NettyChannelBuilder.forAddress(host, port, plain);
+        var builder = HostResolver.channelTo(host, port, lookups); // TLS begins before gRPC does
         if (isBounded) {
             builder.intercept(new BoundedReplies())
                     .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));

@@ -1,12 +1,12 @@
 package io.redpoll.sentinel.channel;
 
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.net.HostLookups;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ public final class RespClient implements AutoCloseable {
     public RespClient(String host, int port, TlsContext tls, int timeoutMs) throws IOException {
         var connected = new Socket();
         try {
-            connected.connect(new InetSocketAddress(host, port), timeoutMs);
+            connected.connect(HostLookups.MEMBERS.resolve(host, port, timeoutMs), timeoutMs);
             connected.setSoTimeout(timeoutMs);
             connected.setTcpNoDelay(true);
             socket = tls.toServer(connected, host, port);

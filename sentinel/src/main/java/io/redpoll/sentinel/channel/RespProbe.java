@@ -8,9 +8,12 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.sentinel.state.Directives;
-import java.net.InetSocketAddress;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,8 +57,7 @@ final class RespProbe implements Probe {
         if (open == null) {
             var begun = new Connection(today);
             connection = begun;
-            // Connect on another thread, because resolving the host name may take a long time.
-            Thread.ofVirtual().name("connect " + host + ":" + port).start(() -> begun.connect());
+            begun.start();
         } else if (open.channel != null) {
             open.send(question.get());
         }
@@ -70,8 +72,8 @@ final class RespProbe implements Probe {
     public void close() {
         var open = connection;
         connection = null;
-        if (open != null && open.channel != null) {
-            open.channel.close();
+        if (open != null) {
+            open.close();
         }
     }
 
@@ -79,6 +81,7 @@ final class RespProbe implements Probe {
     private final class Connection extends SimpleChannelInboundHandler<String> {
         private final String user;
         private final String password;
+        private final CompletableFuture<List<InetAddress>> lookup = HostLookups.MEMBERS.lookUp(host);
         private @Nullable Channel channel;
         private boolean isAuthenticating;
 
@@ -91,7 +94,26 @@ final class RespProbe implements Probe {
             return user.equals(directives.authUser()) && password.equals(directives.authPass());
         }
 
-        void connect() {
+        void start() {
+            var unused = lookup.whenCompleteAsync(
+                    (addresses, failure) -> {
+                        if (failure != null) {
+                            broke(false);
+                        } else if (connection == this) {
+                            connect(addresses.getFirst());
+                        }
+                    },
+                    bootstrap.config().group());
+        }
+
+        void close() {
+            lookup.cancel(false);
+            if (channel != null) {
+                channel.close();
+            }
+        }
+
+        private void connect(InetAddress address) {
             bootstrap
                     .clone()
                     .handler(new ChannelInitializer<>() {
@@ -105,9 +127,7 @@ final class RespProbe implements Probe {
                             beginning.pipeline().addLast(new ReplyDecoder(), Connection.this);
                         }
                     })
-                    // Otherwise an unknown name would be looked up again on the event loop, which could take seconds.
-                    .disableResolver()
-                    .connect(new InetSocketAddress(host, port))
+                    .connect(address, port)
                     .addListener((ChannelFuture connecting) -> connected(connecting));
         }
 

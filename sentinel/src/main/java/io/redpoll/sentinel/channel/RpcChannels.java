@@ -16,6 +16,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.EventLoops;
+import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.proto.rpc.ControlGrpc;
@@ -114,7 +115,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// @param tls the TLS context for all connections
     public RpcChannels(Supplier<SentinelEntry> self, Logins logins, TlsContext tls) {
         this.tls = tls;
-        this.peers = new PeerChannels(logins::atSentinels, tls::toServers);
+        this.peers = new PeerChannels(logins::atSentinels, tls::toServers).resolvingWith(this::lookupsFor);
         this.logins = logins;
         this.self = self;
         if (Epoll.isAvailable()) {
@@ -122,7 +123,17 @@ public final class RpcChannels implements Probes, AutoCloseable {
         }
     }
 
-    /// Sets the state whose nodes and sentinels always keep their channels.
+    private HostLookups lookupsFor(String host) {
+        var state = states.get();
+        boolean isKnown =
+                state.sentinels().stream().anyMatch(other -> other.getHost().equals(host))
+                        || state.shards().stream()
+                                .anyMatch(shard -> shard.nodes().stream()
+                                        .anyMatch(node -> node.getHost().equals(host)));
+        return isKnown ? HostLookups.MEMBERS : HostLookups.STRANGERS;
+    }
+
+    /// Sets the state whose nodes and sentinels always keep their channels, and whose names are not strangers.
     ///
     /// @param nodesMax from about this many channels on, other channels are closed
     public void keepChannelsOf(Supplier<ControlState> current, int nodesMax) {
@@ -406,7 +417,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private ManagedChannel open(String host, int port, PeerLogin login) {
         try {
             return build(checked(host), port, login);
-        } catch (RuntimeException invalid) { // gRPC throws several kinds for an invalid address
+        } catch (RuntimeException invalid) { // such as a port that is out of range
             return build(INVALID_HOST, 1, login);
         }
     }

@@ -1,12 +1,12 @@
 package io.redpoll.sentinel.resp;
 
 import io.netty.util.NetUtil;
+import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.sentinel.config.LocalSettings;
 import io.redpoll.sentinel.raft.StateListener;
 import io.redpoll.sentinel.state.ControlState;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -19,8 +19,7 @@ import java.util.regex.Pattern;
 /// off. Safe for any thread.
 ///
 /// The names of all nodes and sentinels are resolved in the background, so no caller waits for DNS. A name keeps its
-/// last
-/// address while it cannot be resolved, and is passed on unchanged if it never had one.
+/// last address while it cannot be resolved, and is passed on unchanged if it never had one.
 final class AnnouncedHosts implements StateListener, AutoCloseable {
     private static final Duration REFRESH = Duration.ofSeconds(1);
 
@@ -94,8 +93,10 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
 
     private void lookUp(String name) {
         try {
-            addresses.put(name, NetUtil.toAddressString(InetAddress.getByName(name)));
-        } catch (UnknownHostException stopped) {
+            addresses.put(
+                    name,
+                    NetUtil.toAddressString(HostLookups.MEMBERS.resolve(name).getFirst()));
+        } catch (IOException stopped) {
             // The name of a container is unknown while it is stopped.
         }
     }

@@ -1,0 +1,155 @@
+package io.redpoll.proto.net;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/// Looks up the host names of other servers, a few at a time. Safe for any thread.
+///
+/// A lookup blocks a platform thread, cannot be interrupted, and takes ten seconds or more if a DNS server is silent.
+/// So all callers share the lookup of a name, and further names wait in a queue for as long as a caller wants them.
+/// IP addresses need no lookup.
+public final class HostLookups {
+    private static final Executor THREADS = Executors.newCachedThreadPool(
+            Thread.ofPlatform().name("host lookup").daemon().factory());
+
+    /// For the names of known nodes and sentinels, and for those in the configuration.
+    public static final HostLookups MEMBERS = new HostLookups(32, InetAddress::getAllByName, THREADS);
+
+    /// For the names that a client can make up. They never delay those of [#MEMBERS].
+    public static final HostLookups STRANGERS = new HostLookups(8, InetAddress::getAllByName, THREADS);
+
+    /// For callers that have no timeout of their own.
+    private static final int WAIT_MS_MAX = 60_000;
+
+    /// The system's resolver.
+    @FunctionalInterface
+    public interface Resolver {
+        InetAddress[] addressesOf(String name) throws UnknownHostException;
+    }
+
+    private final int runningMax;
+    private final Resolver resolver;
+    private final Executor threads;
+
+    /// The callers that wait for each name that is queued or being looked up.
+    @GuardedBy("this")
+    private final Map<String, List<CompletableFuture<List<InetAddress>>>> callers = new HashMap<>();
+
+    @GuardedBy("this")
+    private final SequencedSet<String> queue = new LinkedHashSet<>();
+
+    @GuardedBy("this")
+    private int runningCount;
+
+    public HostLookups(int runningMax, Resolver resolver, Executor threads) {
+        this.runningMax = runningMax;
+        this.resolver = resolver;
+        this.threads = threads;
+    }
+
+    /// Waits for the first address of a host.
+    public InetSocketAddress resolve(String host, int port, int timeoutMs) throws IOException {
+        return new InetSocketAddress(await(host, timeoutMs).getFirst(), port);
+    }
+
+    /// Waits for the addresses of a host; there is at least one.
+    public List<InetAddress> resolve(String host) throws IOException {
+        return await(host, WAIT_MS_MAX);
+    }
+
+    private List<InetAddress> await(String host, int timeoutMs) throws IOException {
+        var result = lookUp(host);
+        try {
+            return result.get(timeoutMs, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException failed) {
+            throw failed.getCause() instanceof IOException unknown ? unknown : new IOException(failed.getCause());
+        } catch (TimeoutException slow) {
+            throw new UnknownHostException(host + ": no answer from DNS within " + timeoutMs + " ms");
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while looking up " + host);
+        } finally {
+            result.cancel(false);
+        }
+    }
+
+    /// Returns at once. A caller that no longer needs the addresses must cancel the result.
+    public CompletableFuture<List<InetAddress>> lookUp(String host) {
+        if (host.isEmpty()) { // the JDK would return the loopback address
+            return CompletableFuture.failedFuture(new UnknownHostException("the host is empty"));
+        }
+        try {
+            return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(host)));
+        } catch (IllegalArgumentException isName) {
+            var result = new CompletableFuture<List<InetAddress>>();
+            var unused = result.whenComplete((_, _) -> removeFinishedCallers(host));
+            if (addCaller(host, result)) {
+                threads.execute(this::runQueued);
+            }
+            return result;
+        }
+    }
+
+    /// Returns true if another thread must be started.
+    private synchronized boolean addCaller(String name, CompletableFuture<List<InetAddress>> result) {
+        boolean isNew = !callers.containsKey(name);
+        callers.computeIfAbsent(name, _ -> new ArrayList<>()).add(result);
+        if (isNew) {
+            queue.add(name);
+        }
+        if (!isNew || runningCount == runningMax) {
+            return false;
+        }
+        runningCount++;
+        return true;
+    }
+
+    private synchronized void removeFinishedCallers(String name) {
+        var waiting = callers.get(name);
+        if (waiting != null && waiting.removeIf(CompletableFuture::isDone) && waiting.isEmpty() && queue.remove(name)) {
+            callers.remove(name);
+        }
+    }
+
+    private void runQueued() {
+        for (var name = nextName(); name != null; name = nextName()) {
+            try {
+                var addresses = List.of(resolver.addressesOf(name));
+                takeCallers(name).forEach(result -> result.complete(addresses));
+            } catch (UnknownHostException | RuntimeException failed) {
+                takeCallers(name).forEach(result -> result.completeExceptionally(failed));
+            }
+        }
+    }
+
+    /// Returns null if the thread must end.
+    private synchronized @Nullable String nextName() {
+        if (queue.isEmpty()) {
+            runningCount--;
+            return null;
+        }
+        return queue.removeFirst();
+    }
+
+    private synchronized List<CompletableFuture<List<InetAddress>>> takeCallers(String name) {
+        var waiting = callers.remove(name);
+        return waiting == null ? List.of() : waiting;
+    }
+}

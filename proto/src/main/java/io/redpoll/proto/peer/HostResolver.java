@@ -1,0 +1,141 @@
+package io.redpoll.proto.peer;
+
+import io.grpc.EquivalentAddressGroup;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.NameResolver;
+import io.grpc.NameResolverProvider;
+import io.grpc.NameResolverRegistry;
+import io.grpc.Status;
+import io.grpc.StatusOr;
+import io.grpc.SynchronizationContext;
+import io.grpc.netty.NettyChannelBuilder;
+import io.redpoll.proto.net.HostLookups;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// Resolves the host of a gRPC channel with [HostLookups]. Runs in the channel's synchronization context.
+///
+/// gRPC's own resolver takes a thread for each channel. It also refuses names that are not allowed in a URI, such as
+/// `redis_master`, which services in Compose files often have.
+final class HostResolver extends NameResolver {
+    private static final String SCHEME = "host-lookups";
+    private static final Args.Key<Target> TARGET = Args.Key.create("target");
+    private static final Pattern PLAIN_HOST = Pattern.compile("[-A-Za-z0-9.:%\\[\\]]*");
+
+    /// The authority of a host that is not valid in a URI.
+    private static final String OTHER_AUTHORITY = "peer";
+
+    static {
+        NameResolverRegistry.getDefaultRegistry().register(new Provider());
+    }
+
+    private record Target(InetSocketAddress address, Function<String, HostLookups> lookups) {}
+
+    private final String host;
+    private final int port;
+    private final Function<String, HostLookups> lookups;
+    private final SynchronizationContext context;
+    private @Nullable Listener2 listener;
+    private @Nullable CompletableFuture<List<InetAddress>> lookup;
+
+    /// The addresses that the channel has; null if it has none.
+    private @Nullable List<InetAddress> reported;
+
+    private HostResolver(Target target, SynchronizationContext context) {
+        this.host = target.address().getHostString();
+        this.port = target.address().getPort();
+        this.lookups = target.lookups();
+        this.context = context;
+    }
+
+    /// A builder for a channel without gRPC's TLS that uses this resolver.
+    ///
+    /// @param lookups called with the host for each lookup
+    /// @throws IllegalArgumentException if the port is out of range
+    static NettyChannelBuilder channelTo(String host, int port, Function<String, HostLookups> lookups) {
+        return NettyChannelBuilder.forTarget(SCHEME + ":///peer", InsecureChannelCredentials.create())
+                .setNameResolverArg(TARGET, new Target(InetSocketAddress.createUnresolved(host, port), lookups));
+    }
+
+    @Override
+    public String getServiceAuthority() {
+        try {
+            return PLAIN_HOST.matcher(host).matches()
+                    ? new URI(null, null, host, port, null, null, null).getAuthority()
+                    : OTHER_AUTHORITY;
+        } catch (URISyntaxException invalid) {
+            return OTHER_AUTHORITY;
+        }
+    }
+
+    @Override
+    public void start(Listener2 started) {
+        listener = started;
+        refresh();
+    }
+
+    @Override
+    public void refresh() {
+        if (listener != null && lookup == null) {
+            lookup = lookups.apply(host).lookUp(host);
+            var unused = lookup.whenComplete((found, failure) -> context.execute(() -> report(found, failure)));
+        }
+    }
+
+    private void report(@Nullable List<InetAddress> found, @Nullable Throwable failure) {
+        lookup = null;
+        if (listener == null || (found != null && found.equals(reported))) {
+            return;
+        }
+        reported = found;
+        StatusOr<List<EquivalentAddressGroup>> addresses = found == null
+                ? StatusOr.fromStatus(Status.UNAVAILABLE
+                        .withDescription("Unable to resolve host " + host)
+                        .withCause(failure))
+                : StatusOr.fromValue(found.stream()
+                        .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
+                        .toList());
+        var unused = listener.onResult2(
+                ResolutionResult.newBuilder().setAddressesOrError(addresses).build());
+    }
+
+    @Override
+    public void shutdown() {
+        listener = null;
+        if (lookup != null) {
+            lookup.cancel(false);
+        }
+    }
+
+    private static final class Provider extends NameResolverProvider {
+        @Override
+        protected boolean isAvailable() {
+            return true;
+        }
+
+        /// Below that of gRPC's resolver, which stays the default for other channels.
+        @Override
+        protected int priority() {
+            return 4;
+        }
+
+        @Override
+        public String getDefaultScheme() {
+            return SCHEME;
+        }
+
+        @Override
+        public NameResolver newNameResolver(URI target, NameResolver.Args arguments) {
+            return new HostResolver(
+                    Objects.requireNonNull(arguments.getArg(TARGET)), arguments.getSynchronizationContext());
+        }
+    }
+}
