@@ -6,12 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
-import io.redpoll.node.tls.TlsContext;
-import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.proto.rpc.Monitor;
-import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.discovery.GroupView;
 import io.redpoll.sentinel.raft.Member;
@@ -25,10 +22,7 @@ import org.junit.jupiter.api.Test;
 /// What forged addresses and nodes can make [RpcChannels] keep.
 class ChannelLimitsTest {
     private final Member master = new Member("127.0.0.1", Ports.take());
-    private final RpcChannels channels = new RpcChannels(
-            SentinelEntry::getDefaultInstance,
-            new EmbeddedSentinels.NodeLogin(PeerChannels.anonymous()),
-            new TlsContext());
+    private final RpcChannels channels = TestChannels.anonymous();
 
     @AfterEach
     void close() {

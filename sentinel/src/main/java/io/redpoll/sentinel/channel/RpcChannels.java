@@ -59,6 +59,13 @@ import org.jspecify.annotations.Nullable;
 /// All connections share one event loop: a sentinel that monitors ten nodes wakes up once for all of them, not ten
 /// times.
 public final class RpcChannels implements Probes, AutoCloseable {
+    /// How many connections to sentinels outside the group may be open. Any client of a monitored master can name its
+    /// own server in a hello message, and one such connection can take a few megabytes.
+    public static final int STRANGERS_MAX = 4;
+
+    /// How long a closed connection to such a sentinel may take to end.
+    private static final int CLOSE_MS_MAX = 3_000;
+
     /// The connection timeout. It is short, because after a network outage a new attempt succeeds at once, while an old
     /// attempt waits for the system to retransmit its SYN.
     private static final int CONNECT_MS_MAX = 1_000;
@@ -105,6 +112,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
 
     private final Map<String, Open> byAddress = new ConcurrentHashMap<>();
+    private final Semaphore strangers = new Semaphore(STRANGERS_MAX, true);
     private volatile Supplier<ControlState> states = ControlState::empty;
     private volatile int channelsMax = Integer.MAX_VALUE;
     private volatile @Nullable Leases leases;
@@ -184,10 +192,35 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
+    /// Whether the state has a sentinel with this address.
+    public boolean isMember(String host, int port) {
+        return states.get().sentinels().stream()
+                .anyMatch(other -> other.getHost().equals(host) && other.getPort() == port);
+    }
+
     /// Asks for the group at an address over a connection of its own, so that nothing stays of a forged address.
     ///
+    /// @param deadlineMs counts from when it is this caller's turn, see [#STRANGERS_MAX]
     /// @throws StatusRuntimeException if no sentinel answers there
     public GroupReply askForGroup(String host, int port, GroupRequest request, int deadlineMs) {
+        try {
+            if (isMember(host, port)) {
+                return askOnce(host, port, request, deadlineMs);
+            }
+            strangers.acquire();
+            try {
+                return askOnce(host, port, request, deadlineMs);
+            } finally {
+                strangers.release();
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw Status.CANCELLED.withCause(interrupted).asRuntimeException();
+        }
+    }
+
+    private GroupReply askOnce(String host, int port, GroupRequest request, int deadlineMs)
+            throws InterruptedException {
         if (threads.isShutdown()) {
             throw Status.UNAVAILABLE
                     .withDescription("this sentinel is shutting down")
@@ -200,7 +233,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS)
                     .group(request);
         } finally {
-            channel.shutdownNow();
+            channel.shutdownNow().awaitTermination(CLOSE_MS_MAX, TimeUnit.MILLISECONDS);
         }
     }
 

@@ -69,6 +69,9 @@ public final class GroupDiscovery implements AutoCloseable {
     @GuardedBy("this")
     private long surveyedAtNs = System.nanoTime() - SURVEY_PERIOD_NS;
 
+    /// Used only during a survey, which holds the lock.
+    private final SurveyOrder order = new SurveyOrder();
+
     /// @param self returns the entry of this sentinel
     /// @param configured the addresses of `known-sentinel` lines
     /// @param tls the TLS context for connections to nodes
@@ -125,7 +128,7 @@ public final class GroupDiscovery implements AutoCloseable {
                 .sorted(Comparator.comparing(GroupView::leads)
                         .thenComparingInt(GroupView::size)
                         .reversed())
-                .limit(HelloChannels.SENDERS_MAX)
+                .limit(SenderSample.SENDERS_MAX)
                 .toList();
         long patienceNs = TimeUnit.MILLISECONDS.toNanos(
                 (long) ELECTIONS_MAX * group.timing().electionMsMax());
@@ -137,18 +140,25 @@ public final class GroupDiscovery implements AutoCloseable {
 
     /// Returns the answers of the sentinels that are outside the group or have moved, and of their leaders. If there is
     /// no leader here, the members are asked, too.
-    private synchronized List<GroupView> survey(List<Member> senders) {
+    private synchronized List<GroupView> survey(List<Member> senders) throws InterruptedException {
         var members = group.agreedPeers();
-        var addresses = new HashSet<>(configured);
+        var required = new HashSet<Member>();
+        var unheard = new ArrayList<>(configured);
         if (group.leader().isPresent()) {
-            group.members().forEach(addresses::remove);
+            unheard.removeAll(group.members());
         } else {
-            addresses.addAll(group.members());
+            required.addAll(group.members());
         }
-        addresses.addAll(senders);
-        others.forEach(other -> addresses.add(other.self().member()));
-        addresses.remove(group.self());
-        var survey = Survey.of(addresses, group.state(), channels);
+        others.forEach(other -> required.add(other.self().member()));
+        required.remove(group.self());
+        var candidates = order.of(senders, unheard).stream()
+                .filter(address -> !required.contains(address) && !address.equals(group.self()))
+                .toList();
+        var asked = new HashSet<>(required);
+        var survey = Survey.of(required, candidates, group.state(), channels, address -> {
+            asked.add(address);
+            order.noteAsked(address);
+        });
         survey.failures().forEach((address, failure) -> {
             // A sentinel that is starting replies with UNAVAILABLE itself, without a cause.
             boolean isUnreachable =
@@ -160,10 +170,10 @@ public final class GroupDiscovery implements AutoCloseable {
         var leaders = survey.answers().stream()
                 .filter(answer -> answer.reply().hasLeader() && !answer.lists(group.selfAsPeer()))
                 .map(answer -> Peer.of(answer.reply().getLeader()).member())
-                .filter(leader -> !addresses.contains(leader))
+                .filter(leader -> !asked.contains(leader) && !leader.equals(group.self()))
                 .toList();
         var answers = new ArrayList<>(survey.answers());
-        answers.addAll(Survey.of(leaders, group.state(), channels).answers());
+        answers.addAll(Survey.of(List.of(), order.of(leaders, List.of()), group.state(), channels, order::noteAsked).answers());
         answers.stream()
                 .filter(answer -> members.stream().anyMatch(answer::is))
                 .forEach(answer -> group.moved(answer.self()));

@@ -9,22 +9,20 @@ import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Publishes and receives hello messages on every monitored master and its replicas. Safe for use by any thread.
 ///
 /// Every client of a node can publish such messages. So a sender is only a hint where to look for a sentinel, and only
-/// the latest few are kept.
+/// a few are kept.
 final class HelloChannels implements AutoCloseable {
     static final long PERIOD_MS = 1_000;
-    static final int SENDERS_MAX = 32;
 
     /// A subscriber gets its own messages, too, so a longer silence means that the connection is lost.
     private static final int SILENCE_MS_MAX = 5_000;
@@ -39,12 +37,10 @@ final class HelloChannels implements AutoCloseable {
     private final RpcChannels channels;
     private final TlsContext tls;
     private final Events events;
+    private final SenderSample senders = new SenderSample(new SecureRandom());
 
     @GuardedBy("this")
     private final Map<Node, Link> links = new HashMap<>();
-
-    @GuardedBy("this")
-    private final SequencedSet<Peer> senders = new LinkedHashSet<>();
 
     @GuardedBy("this")
     private boolean isClosed;
@@ -75,18 +71,9 @@ final class HelloChannels implements AutoCloseable {
         }
     }
 
-    /// The senders since the last call.
-    synchronized List<Peer> takeSenders() {
-        var taken = List.copyOf(senders);
-        senders.clear();
-        return taken;
-    }
-
-    private synchronized void heard(Peer sender) {
-        senders.addLast(sender);
-        if (senders.size() > SENDERS_MAX) {
-            senders.removeFirst();
-        }
+    /// The senders since the last call, or a sample of them.
+    List<Peer> takeSenders() {
+        return senders.take();
     }
 
     /// Whether Redis Sentinels monitor this master, too.
@@ -149,7 +136,7 @@ final class HelloChannels implements AutoCloseable {
                 if (SentinelHello.isOfRedis(text)) {
                     redisHeardNs = System.nanoTime();
                 }
-                SentinelHello.sender(text).ifPresent(HelloChannels.this::heard);
+                SentinelHello.sender(text).ifPresent(senders::add);
             }
         }
 

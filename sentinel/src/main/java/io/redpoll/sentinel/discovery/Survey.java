@@ -13,45 +13,87 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
-/// The replies of sentinels that were asked for their groups at the same time.
+/// The replies of sentinels that were asked for their groups. Members are asked at once, and strangers a few at a time.
 ///
 /// @param failures the addresses at which no sentinel has accepted our login and answered
 record Survey(List<GroupView> answers, Map<Member, StatusRuntimeException> failures) {
     /// Long, because a process that is just starting on a busy machine needs time for its first answer.
     static final int ANSWER_MS_MAX = 2_000;
 
+    /// One connection stays free, to call back a sentinel that wants to join.
+    private static final int STRANGERS_MAX = RpcChannels.STRANGERS_MAX - 1;
+
+    /// For how long further candidates are asked.
+    private static final long CANDIDATES_NS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+
     /// Asks, and waits for all replies.
     ///
+    /// @param required addresses that are always asked
+    /// @param candidates addresses that are asked in this order, as far as there is time
     /// @param own an answer keeps only a master that this state has, too
-    static Survey of(Collection<Member> addresses, ControlState own, RpcChannels channels) {
+    /// @param onAsked told on the caller's thread about each candidate that is asked
+    static Survey of(
+            Collection<Member> required,
+            List<Member> candidates,
+            ControlState own,
+            RpcChannels channels,
+            Consumer<Member> onAsked)
+            throws InterruptedException {
         var answers = new ConcurrentLinkedQueue<GroupView>();
         var failures = new ConcurrentHashMap<Member, StatusRuntimeException>();
+        Consumer<Member> ask = address -> {
+            try {
+                var reply = channels.askForGroup(
+                        address.host(), address.port(), GroupRequest.getDefaultInstance(), ANSWER_MS_MAX);
+                answers.add(GroupView.ofReply(reply, own));
+            } catch (StatusRuntimeException unanswered) {
+                failures.put(address, unanswered);
+            }
+        };
+        var turns = new Semaphore(STRANGERS_MAX);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (var address : Set.copyOf(addresses)) {
-                threads.execute(() -> {
-                    try {
-                        var reply = channels.askForGroup(
-                                address.host(), address.port(), GroupRequest.getDefaultInstance(), ANSWER_MS_MAX);
-                        answers.add(GroupView.ofReply(reply, own));
-                    } catch (StatusRuntimeException unanswered) {
-                        failures.put(address, unanswered);
-                    }
-                });
+            Consumer<Member> askInTurn = address -> threads.execute(() -> {
+                try {
+                    ask.accept(address);
+                } finally {
+                    turns.release();
+                }
+            });
+            for (var address : Set.copyOf(required)) {
+                if (channels.isMember(address.host(), address.port())) {
+                    threads.execute(() -> ask.accept(address));
+                } else {
+                    turns.acquire();
+                    askInTurn.accept(address);
+                }
+            }
+            turns.acquire(); // the time of the candidates begins when the first one can be asked
+            turns.release();
+            long endNs = System.nanoTime() + CANDIDATES_NS_MAX;
+            for (var address : candidates) {
+                long leftNs = endNs - System.nanoTime();
+                if (leftNs <= 0 || !turns.tryAcquire(leftNs, TimeUnit.NANOSECONDS)) {
+                    break;
+                }
+                onAsked.accept(address);
+                askInTurn.accept(address);
             }
         }
         return new Survey(List.copyOf(answers), failures);
     }
 
     /// Asks all members except `self`.
-    static Survey ofMembers(List<Peer> members, Peer self, RpcChannels channels) {
+    static Survey ofMembers(List<Peer> members, Peer self, RpcChannels channels) throws InterruptedException {
         return of(
                 members.stream()
                         .map(Peer::member)
                         .filter(address -> !address.equals(self.member()))
                         .toList(),
-                ControlState.empty(),
-                channels);
+                List.of(), ControlState.empty(), channels, _ -> {});
     }
 
     boolean hasAnswered(Peer member) {

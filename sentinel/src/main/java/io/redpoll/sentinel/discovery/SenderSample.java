@@ -1,0 +1,45 @@
+package io.redpoll.sentinel.discovery;
+
+import io.redpoll.sentinel.raft.Peer;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+
+/// A random sample of the senders of hello messages. Safe for any thread.
+///
+/// It keeps the senders with the lowest hashes, under a seed that changes with each sample. So each sender has the same
+/// chance, however often and however late the others send.
+final class SenderSample {
+    static final int SENDERS_MAX = 32;
+
+    private final RandomGenerator random;
+    private final NavigableMap<Long, Peer> byHash = new TreeMap<>();
+    private long seed;
+
+    SenderSample(RandomGenerator random) {
+        this.random = random;
+        seed = random.nextLong();
+    }
+
+    synchronized void add(Peer sender) {
+        var text = sender.id() + " " + sender.member();
+        long hash = seed;
+        for (int i = 0; i < text.length(); i++) {
+            hash = new SplittableRandom(hash + text.charAt(i)).nextLong();
+        }
+        byHash.put(hash, sender);
+        if (byHash.size() > SENDERS_MAX) {
+            byHash.pollLastEntry();
+        }
+    }
+
+    /// Senders since the last call, in random order.
+    synchronized List<Peer> take() {
+        var taken = List.copyOf(byHash.values());
+        byHash.clear();
+        seed = random.nextLong();
+        return taken;
+    }
+}

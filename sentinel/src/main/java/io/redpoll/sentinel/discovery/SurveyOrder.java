@@ -1,0 +1,51 @@
+package io.redpoll.sentinel.discovery;
+
+import io.redpoll.sentinel.raft.Member;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedMap;
+
+/// Decides which addresses a [Survey] asks first, because it may have no time for all. Used by one thread at a time.
+///
+/// Addresses take turns, so dead ones delay a new sentinel only once. Announced and configured addresses alternate, so
+/// forged hello messages cannot crowd out the configured ones.
+final class SurveyOrder {
+    private static final int REMEMBERED_MAX = 256;
+
+    /// The number of the last request to each address, oldest first.
+    private final SequencedMap<Member, Long> lastRequests = new LinkedHashMap<>();
+
+    private long requestCount;
+
+    List<Member> of(Collection<Member> announced, Collection<Member> configured) {
+        var first = longestWaitingFirst(announced);
+        var second = longestWaitingFirst(configured);
+        var order = new LinkedHashSet<Member>();
+        for (int i = 0; i < Math.max(first.size(), second.size()); i++) {
+            if (i < first.size()) {
+                order.add(first.get(i));
+            }
+            if (i < second.size()) {
+                order.add(second.get(i));
+            }
+        }
+        return List.copyOf(order);
+    }
+
+    private List<Member> longestWaitingFirst(Collection<Member> addresses) {
+        var sorted = new ArrayList<>(addresses);
+        sorted.sort(Comparator.comparing(address -> lastRequests.getOrDefault(address, 0L)));
+        return sorted;
+    }
+
+    void noteAsked(Member address) {
+        lastRequests.putLast(address, ++requestCount);
+        if (lastRequests.size() > REMEMBERED_MAX) {
+            lastRequests.pollFirstEntry();
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package io.redpoll.sentinel.discovery;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.redpoll.sentinel.raft.Member;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class SurveyOrderTest {
+    private final SurveyOrder order = new SurveyOrder();
+    private final Member real = new Member("real", 1);
+    private final List<Member> dead =
+            IntStream.range(1, 20).mapToObj(port -> new Member("dead", port)).toList();
+
+    @Test
+    void theAddressThatHasWaitedLongestIsFirst() {
+        order.noteAsked(dead.get(1));
+        order.noteAsked(dead.get(0));
+
+        assertEquals(
+                List.of(real, dead.get(1), dead.get(0)), order.of(List.of(dead.get(0), dead.get(1), real), List.of()));
+    }
+
+    @Test
+    void announcedAndConfiguredAddressesDoNotCrowdEachOtherOut() {
+        order.noteAsked(real);
+
+        assertEquals(1, order.of(dead, List.of(real)).indexOf(real));
+        assertEquals(0, order.of(List.of(real), dead).indexOf(real));
+    }
+}
