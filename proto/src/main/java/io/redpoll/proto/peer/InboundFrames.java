@@ -180,6 +180,9 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// Charges the queues in both directions. Replies to control frames wait there if the peer does not read.
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
+        if (!isYielding()) { // the tasks run before the next read
+            framesSinceYield = 0;
+        }
         context.fireChannelReadComplete();
         var unsent = context.channel().unsafe().outboundBuffer();
         if (unsent != null) { // null if the channel is closed

@@ -42,4 +42,24 @@ class InboundFramesTest {
         channel.finishAndReleaseAll();
         usage.close();
     }
+
+    @Test
+    void aQuietConnectionNeverStopsReading() {
+        var usage = new PeerMemory(512 << 10).open(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, true));
+        for (int i = 0; i < 2 * InboundFrames.FRAMES_AT_ONCE_MAX; i++) {
+            var frame = Unpooled.buffer()
+                    .writeMedium(1)
+                    .writeByte(DATA)
+                    .writeByte(0)
+                    .writeInt(1)
+                    .writeByte('x');
+            channel.pipeline().fireChannelRead(frame).fireChannelReadComplete();
+            channel.releaseInbound();
+
+            assertTrue(channel.config().isAutoRead());
+        }
+        channel.finishAndReleaseAll();
+        usage.close();
+    }
 }
