@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.KeyManagerFactory;
@@ -35,10 +36,12 @@ public final class TestAuthority {
     private static final int SET = 0x31;
     private static final int INTEGER = 0x02;
     private static final int BIT_STRING = 0x03;
+    private static final int OCTET_STRING = 0x04;
     private static final int UTF8_STRING = 0x0c;
     private static final int GENERALIZED_TIME = 0x18;
     private static final byte[] ECDSA_WITH_SHA256 = hex("300a06082a8648ce3d040302");
     private static final byte[] COMMON_NAME = hex("0603550403");
+    private static final byte[] ALTERNATIVE_NAMES = hex("0603551d11");
     private static final byte[] MAY_ISSUE = hex("300f0603551d130101ff040530030101ff");
 
     /// The names `localhost` and `127.0.0.1`.
@@ -85,6 +88,14 @@ public final class TestAuthority {
     /// Issues a certificate that no client can use, like those of public authorities. It has no host names.
     public Identity issueOnlyForServers(String subject) {
         return issue(subject, ONLY_FOR_SERVERS, Duration.ofDays(1));
+    }
+
+    /// Issues a certificate whose list of host names has about this many bytes.
+    public Identity issueWithManyNames(String subject, int bytes) {
+        var name = element(0x82, "node.example".getBytes(StandardCharsets.US_ASCII));
+        var names =
+                element(SEQUENCE, Collections.nCopies(bytes / name.length, name).toArray(byte[][]::new));
+        return issue(subject, element(SEQUENCE, ALTERNATIVE_NAMES, element(OCTET_STRING, names)), Duration.ofDays(1));
     }
 
     private Identity issue(String subject, byte[] extension, Duration validity) {

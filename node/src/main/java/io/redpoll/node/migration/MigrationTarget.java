@@ -3,6 +3,7 @@ package io.redpoll.node.migration;
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.HostLookups;
+import io.redpoll.proto.net.OutgoingSocket;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -54,9 +55,10 @@ final class MigrationTarget implements AutoCloseable {
     static MigrationTarget connect(
             KeyMigrator.Address address, TlsContext tls, long timeoutMs, ScheduledExecutorService timer)
             throws IOException {
-        var socket = new Socket();
+        var socket = new OutgoingSocket();
         try {
             socket.setTcpNoDelay(true);
+            socket.setSoTimeout((int) timeoutMs);
             socket.connect(
                     HostLookups.STRANGERS.resolve(address.host(), address.port(), (int) timeoutMs), (int) timeoutMs);
             return new MigrationTarget(socket, tls.toServer(socket, address.host(), address.port()), timeoutMs, timer);

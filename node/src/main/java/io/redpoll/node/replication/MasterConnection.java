@@ -6,6 +6,7 @@ import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.HostLookups;
+import io.redpoll.proto.net.OutgoingSocket;
 import io.redpoll.proto.resp.SnapshotTransfer;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -28,7 +29,7 @@ final class MasterConnection implements AutoCloseable {
     /// @param plain a socket that is not connected yet; another thread can close it to cancel the attempt
     /// @param tls encrypts the connection if `tls-replication` is on
     /// @param timeoutMs the timeout for connecting and for each reply
-    MasterConnection(Socket plain, Leader master, ReplicationConfig config, TlsContext tls, int timeoutMs)
+    MasterConnection(OutgoingSocket plain, Leader master, ReplicationConfig config, TlsContext tls, int timeoutMs)
             throws IOException {
         try {
             plain.connect(HostLookups.MEMBERS.resolve(master.host(), master.port(), timeoutMs), timeoutMs);

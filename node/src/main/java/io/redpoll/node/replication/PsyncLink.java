@@ -12,6 +12,7 @@ import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.LoadLimit;
 import io.redpoll.node.store.ReplicaFullException;
 import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.net.OutgoingSocket;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.SnapshotTransfer;
 import java.io.BufferedOutputStream;
@@ -209,7 +210,7 @@ final class PsyncLink implements MasterLink {
         var config = shared.config();
         int timeoutMs = (int) Math.min(Integer.MAX_VALUE, TimeUnit.SECONDS.toMillis(config.timeoutSeconds()));
         retryMs = Math.min(RETRY_MS_MAX, retryMs * 2);
-        var plain = new Socket();
+        var plain = new OutgoingSocket();
         socket = plain;
         if (stopped) {
             return;

@@ -1,21 +1,19 @@
 package io.redpoll.node.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
-import io.netty.util.ReferenceCountUtil;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.node.command.User;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
@@ -50,8 +48,8 @@ final class TlsHandshakes {
 
     private static final int JDK_ENGINE_HEAP_BYTES = 64 << 10;
 
-    /// The JDK parses each certificate that it gets, and a crafted one takes this many times its size.
-    private static final int JDK_HEAP_PER_BYTE = 70;
+    /// Enough for a ClientHello and a chain of the largest sizes that the engines accept.
+    private static final int RECEIVED_BYTES_MAX = 64 << 10;
 
     /// Enough for the first message of a client.
     private static final int UNCHARGED_BYTES_MAX = 2 << 10;
@@ -101,17 +99,30 @@ final class TlsHandshakes {
         }
         var encryption = context.newHandler(channel.alloc());
         boolean isNative = isNative(encryption);
-        addPending(channel, isNative ? NATIVE_ENGINE_HEAP_BYTES : JDK_ENGINE_HEAP_BYTES);
+        addPending(channel, heapBytes(isNative, 0));
         channel.closeFuture().addListener(closed -> removePending(channel));
         if (!isNative) {
             channel.pipeline().addLast(new KeyUpdateLimit());
         }
-        var growth = new GrowthCheck(isNative ? 0 : JDK_HEAP_PER_BYTE);
-        channel.pipeline().addLast(growth, encryption, new Handshake(encryption));
+        var limit = new HandshakeLimit(RECEIVED_BYTES_MAX, receivedBytes -> {
+            boolean fits = tryGrowTo(channel, heapBytes(isNative, receivedBytes));
+            if (!fits) {
+                sessions.reject();
+            }
+            return fits;
+        });
+        channel.pipeline().addLast(limit, encryption, new Handshake());
     }
 
     private static boolean isNative(SslHandler encryption) {
         return encryption.engine() instanceof ReferenceCountedOpenSslEngine;
+    }
+
+    private static int heapBytes(boolean isNative, int receivedBytes) {
+        return isNative
+                ? NATIVE_ENGINE_HEAP_BYTES
+                : JDK_ENGINE_HEAP_BYTES
+                        + HandshakeLimit.JDK_HEAP_PER_BYTE * Math.max(0, receivedBytes - UNCHARGED_BYTES_MAX);
     }
 
     /// Removes a pending connection; null if there is room for another one.
@@ -134,14 +145,15 @@ final class TlsHandshakes {
     }
 
     /// Charges a handshake that is not complete after a read; returns false if there is no memory for it.
-    private synchronized boolean tryGrow(Channel channel, int heapBytes) {
-        if (!pending.containsKey(channel)) {
+    private synchronized boolean tryGrowTo(Channel channel, int heapBytes) {
+        var chargedBytes = pending.get(channel);
+        if (chargedBytes == null) {
             return true;
         }
-        if (heapBytes > 0 && !heap.tryCharge(heapBytes)) {
+        if (heapBytes > chargedBytes && !heap.tryCharge(heapBytes - chargedBytes)) {
             return false;
         }
-        pending.merge(channel, heapBytes, Integer::sum);
+        pending.put(channel, heapBytes);
         return pending.size() <= COUNT_MIN || ceiling.hasRoom(0);
     }
 
@@ -179,49 +191,9 @@ final class TlsHandshakes {
         channel.close();
     }
 
-    /// Sits before the TLS handler until the handshake is complete. A client without any key can send certificates
-    /// that take far more memory than a handshake normally does, and then stall.
-    private final class GrowthCheck extends ChannelInboundHandlerAdapter {
-        private final int heapPerByte;
-        private long receivedBytes;
-
-        GrowthCheck(int heapPerByte) {
-            this.heapPerByte = heapPerByte;
-        }
-
-        @Override
-        public void channelRead(ChannelHandlerContext context, Object message) {
-            int bytes = ((ByteBuf) message).readableBytes();
-            receivedBytes += bytes;
-            // A closed connection frees its handshake only after the loop has read from all others.
-            if (receivedBytes > UNCHARGED_BYTES_MAX && !tryGrow(context.channel(), 0)) {
-                ReferenceCountUtil.release(message);
-                reject(context.channel());
-                return;
-            }
-            context.fireChannelRead(message);
-            var encryption = context.pipeline().get(SslHandler.class);
-            if (encryption == null) {
-                return; // the connection is closed
-            }
-            int chargedBytes = Math.clamp(receivedBytes - UNCHARGED_BYTES_MAX, 0, bytes);
-            if (encryption.handshakeFuture().isDone()) {
-                context.pipeline().remove(this);
-            } else if (!tryGrow(context.channel(), heapPerByte * chargedBytes)) {
-                reject(context.channel());
-            }
-        }
-    }
-
     /// The handshake of one connection. In the pipeline, this handler sits between the TLS handler and the client's
-    /// handler, which do not know about each other.
+    /// handler, which do not know about each other. It does not keep a dropped engine alive.
     private final class Handshake extends ChannelDuplexHandler {
-        private final SslHandler encryption;
-
-        Handshake(SslHandler encryption) {
-            this.encryption = encryption;
-        }
-
         /// The next handler gets this event after the handshake.
         @Override
         public void channelActive(ChannelHandlerContext context) {}
@@ -229,9 +201,11 @@ final class TlsHandshakes {
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
             if (event instanceof SslHandshakeCompletionEvent handshake) {
-                if (handshake.isSuccess() && isTooLarge()) {
+                var encryption = context.pipeline().get(SslHandler.class);
+                if (handshake.isSuccess() && isTooLarge(encryption)) {
                     encryption.engine().getSession().invalidate();
                     reject(context.channel());
+                    HandshakeLimit.dropEngine(context.channel());
                 } else if (handshake.isSuccess()) {
                     var channel = context.channel();
                     if (!tryEstablish(channel)) {
@@ -239,7 +213,7 @@ final class TlsHandshakes {
                                 .schedule(() -> checkAgain(channel), UPGRADE_MS_MAX, TimeUnit.MILLISECONDS);
                         channel.closeFuture().addListener(closed -> check.cancel(false));
                     }
-                    serve.accept(channel, user());
+                    serve.accept(channel, user(encryption));
                     context.fireChannelActive();
                 } else if (context.channel().remoteAddress() instanceof InetSocketAddress peer) {
                     failures.log(peer.getAddress(), handshake.cause());
@@ -253,12 +227,12 @@ final class TlsHandshakes {
         }
 
         /// The JDK keeps what the client has sent in the heap, and only the garbage collector knows its size.
-        private boolean isTooLarge() {
-            return certificateCount() > CERTIFICATES_MAX
+        private boolean isTooLarge(SslHandler encryption) {
+            return certificateCount(encryption) > CERTIFICATES_MAX
                     || (!isNative(encryption) && !MeasuredHeap.hasRoomForClient(0));
         }
 
-        private int certificateCount() {
+        private int certificateCount(SslHandler encryption) {
             try {
                 return encryption.engine().getSession().getPeerCertificates().length;
             } catch (SSLPeerUnverifiedException none) {
@@ -267,7 +241,7 @@ final class TlsHandshakes {
         }
 
         /// The user that the client's certificate names, otherwise the default one.
-        private User user() {
+        private User user(SslHandler encryption) {
             var name = TlsHandshakes.this.context.userOf(encryption.engine().getSession());
             var user = name == null ? null : limits.certifiedUser(name);
             return user == null ? limits.defaultUser() : user;
@@ -284,9 +258,9 @@ final class TlsHandshakes {
         /// does not read.
         @Override
         public void close(ChannelHandlerContext context, ChannelPromise promise) {
-            encryption.closeOutbound();
-            var beforeEncryption = context.pipeline().context(encryption);
+            var beforeEncryption = context.pipeline().context(SslHandler.class);
             if (beforeEncryption != null) { // null if the channel has just been closed
+                ((SslHandler) beforeEncryption.handler()).closeOutbound();
                 beforeEncryption.close(promise);
             } else {
                 context.close(promise);

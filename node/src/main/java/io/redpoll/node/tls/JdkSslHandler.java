@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
+import io.redpoll.proto.net.HandshakeLimit;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -16,8 +17,8 @@ final class JdkSslHandler extends SslHandler {
     /// Enough for about 150 requests for new keys.
     private static final int BYTES_WITHOUT_DATA_MAX = 4 << 10;
 
+    private final DataWatch watch = new DataWatch();
     private long bytesWithoutData;
-    private boolean hasData;
 
     JdkSslHandler(SSLEngine engine) {
         super(engine);
@@ -26,32 +27,35 @@ final class JdkSslHandler extends SslHandler {
     @Override
     public void handlerAdded(ChannelHandlerContext context) throws Exception {
         super.handlerAdded(context);
-        context.pipeline().addAfter(context.name(), null, new ChannelInboundHandlerAdapter() {
-            @Override
-            public void channelRead(ChannelHandlerContext next, Object data) {
-                hasData = true;
-                bytesWithoutData = 0;
-                next.fireChannelRead(data);
-            }
-        });
+        context.pipeline().addAfter(context.name(), null, watch);
     }
 
     /// With the JDK's engine, each call decodes at most one record.
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws SSLException {
-        if (bytesWithoutData > BYTES_WITHOUT_DATA_MAX) {
-            in.skipBytes(in.readableBytes()); // Netty decodes the rest of a read even after the close
-            return;
-        }
         boolean isEstablished = handshakeFuture().isDone();
         int start = in.readerIndex();
-        hasData = false;
+        watch.hasData = false;
         super.decode(context, in, out);
-        if (isEstablished && !hasData) {
+        if (watch.hasData) {
+            bytesWithoutData = 0;
+        } else if (isEstablished) {
             bytesWithoutData += in.readerIndex() - start;
             if (bytesWithoutData > BYTES_WITHOUT_DATA_MAX) {
                 context.close();
+                HandshakeLimit.dropEngine(context.channel());
             }
+        }
+    }
+
+    /// Static, so that it does not keep the engine alive.
+    private static final class DataWatch extends ChannelInboundHandlerAdapter {
+        boolean hasData;
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object data) {
+            hasData = true;
+            context.fireChannelRead(data);
         }
     }
 }

@@ -10,6 +10,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.config.TlsConfig.ClientName;
+import io.redpoll.proto.net.OutgoingSocket;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.cert.CertificateExpiredException;
@@ -216,12 +217,10 @@ public final class TlsContext implements AutoCloseable {
 
     /// Encrypts a connection to the clients' port of another server, if TLS is used between servers.
     ///
-    /// @param connected the connected plain socket; closing the returned socket closes it, too
-    public Socket toServer(Socket connected, String host, int port) throws IOException {
+    /// @param connected the plain socket, with a timeout for the handshake; closing the result closes it, too
+    public Socket toServer(OutgoingSocket connected, String host, int port) throws IOException {
         var context = toServers();
-        return context == null
-                ? connected
-                : context.context().getSocketFactory().createSocket(connected, host, port, true);
+        return context == null ? connected : connected.encrypt(context.context(), host, port);
     }
 
     /// The user name in a client's certificate; null if the certificate has none, or if user names are not taken from

@@ -34,7 +34,6 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.X509TrustManager;
 
 /// Reads the certificates in the configuration, and creates Netty's TLS contexts from them.
 ///
@@ -282,10 +281,9 @@ final class TlsFiles {
     static JdkSslContext connecting(TlsConfig config, PeerCertificates certificates) throws TlsException {
         var client = certificates.client();
         try {
-            var trust = SecurityLevel.trust(certificates.authorities(), config.ciphers());
             return (JdkSslContext) SslContextBuilder.forClient()
                     .keyManager(client.key(), client.chain())
-                    .trustManager(new ServerChainLimit((X509TrustManager) trust.getTrustManagers()[0]))
+                    .trustManager(SecurityLevel.trust(certificates.authorities(), config.ciphers()))
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
                     .endpointIdentificationAlgorithm("")

@@ -2,11 +2,20 @@ package io.redpoll.node.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.ReferenceCounted;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.config.ConfigLines;
 import io.redpoll.node.config.TlsConfig;
@@ -14,11 +23,14 @@ import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.testing.TestAuthority;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,10 +47,12 @@ class TlsHandshakesTest {
     private final List<EmbeddedChannel> channels =
             Stream.generate(EmbeddedChannel::new).limit(100).toList();
 
-    @BeforeEach
-    void configure(@TempDir Path directory) throws Exception {
+    @TempDir
+    private Path directory;
+
+    private void configure(String... more) throws Exception {
         var own = new TestAuthority(directory, "authority").issue("server");
-        var directives = List.of(
+        var directives = new ArrayList<>(List.of(
                 "--tls-port",
                 "1",
                 "--tls-auth-clients",
@@ -46,7 +60,8 @@ class TlsHandshakesTest {
                 "--tls-cert-file",
                 own.certificate().toString(),
                 "--tls-key-file",
-                own.key().toString());
+                own.key().toString()));
+        directives.addAll(List.of(more));
         context.configure(TlsConfig.read(ConfigLines.of(directives), directory));
     }
 
@@ -57,7 +72,8 @@ class TlsHandshakesTest {
     }
 
     @Test
-    void withoutRoomTheOldestAndTheNewestHandshakesStay() {
+    void withoutRoomTheOldestAndTheNewestHandshakesStay() throws Exception {
+        configure();
         ceiling.limitTo(() -> FULL_BYTES);
 
         channels.forEach(handshakes::accept);
@@ -70,7 +86,8 @@ class TlsHandshakesTest {
     }
 
     @Test
-    void handshakeThatGrowsWithoutRoomIsClosed() {
+    void handshakeThatGrowsWithoutRoomIsClosed() throws Exception {
+        configure();
         channels.forEach(handshakes::accept);
         channels.getFirst().writeInbound(Unpooled.wrappedBuffer(PARTIAL_RECORD));
 
@@ -79,5 +96,72 @@ class TlsHandshakesTest {
 
         assertTrue(channels.getFirst().isOpen());
         assertFalse(channels.getLast().isOpen());
+    }
+
+    @Test
+    void refusedHandshakeFreesItsEngineWithinTheRead() throws Exception {
+        configure();
+        channels.forEach(handshakes::accept);
+        var channel = new EmbeddedChannel();
+        handshakes.accept(channel);
+        var engine = (ReferenceCounted) channel.pipeline().get(SslHandler.class).engine();
+
+        ceiling.limitTo(() -> FULL_BYTES);
+
+        assertTrue(holdsAfterRead(channel, Unpooled.wrappedBuffer(PARTIAL_RECORD), () -> engine.refCnt() == 0));
+        assertFalse(channel.isOpen());
+    }
+
+    /// Requests for new keys are the only handshake messages that the JDK's client sends in a session.
+    @Test
+    void sessionWithTooManyHandshakeBytesFreesItsEngineWithinTheRead() throws Exception {
+        configure("--tls-ciphersuites", "TLS_AES_128_GCM_SHA256");
+        var server = new EmbeddedChannel();
+        handshakes.accept(server);
+        var engine = new WeakReference<>(server.pipeline().get(SslHandler.class).engine());
+        var encryption = SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                .endpointIdentificationAlgorithm("")
+                .build()
+                .newHandler(server.alloc());
+        var client = new EmbeddedChannel(encryption);
+        server.writeInbound(output(client));
+        client.writeInbound(output(server));
+        server.writeInbound(output(client));
+        for (int i = 0; i < 200; i++) {
+            encryption.engine().beginHandshake();
+            client.writeAndFlush(Unpooled.wrappedBuffer(new byte[0]));
+        }
+
+        assertTrue(holdsAfterRead(server, output(client), () -> {
+            System.gc();
+            return engine.refersTo(null);
+        }));
+        assertFalse(server.isOpen());
+        assertNull(server.readInbound(), "the remaining records are not passed on as data");
+    }
+
+    /// Checks a condition before the tasks of the loop run, which is when a real loop reads from other connections.
+    private static boolean holdsAfterRead(EmbeddedChannel channel, ByteBuf received, BooleanSupplier condition) {
+        var holds = new AtomicBoolean();
+        channel.pipeline().addFirst(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object message) {
+                context.fireChannelRead(message);
+                holds.set(condition.getAsBoolean());
+            }
+        });
+        channel.writeInbound(received);
+        return holds.get();
+    }
+
+    private static ByteBuf output(EmbeddedChannel channel) {
+        var all = Unpooled.buffer();
+        for (ByteBuf part = channel.readOutbound(); part != null; part = channel.readOutbound()) {
+            all.writeBytes(part);
+            part.release();
+        }
+        return all;
     }
 }

@@ -12,6 +12,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /// many connections, a new one replaces one that is waiting for its peer, so that holding connections open locks nobody
 /// out. The JDK's server would refuse the new one instead.
 public final class HttpListener implements AutoCloseable {
+    /// Enough for two ClientHellos with post-quantum keys. Clients send no certificate here.
+    private static final int HANDSHAKE_BYTES_MAX = 6 << 10;
+
     /// Answers requests.
     public interface Handler {
         /// Called on a virtual thread. Until it returns, the connection cannot be replaced, so it must not wait for
@@ -103,8 +107,8 @@ public final class HttpListener implements AutoCloseable {
             return;
         }
         if (tls != null) {
-            var encryption = tls.newHandler(channel.alloc());
-            channel.pipeline().addLast(new KeyUpdateLimit(), new HandshakeSizeLimit(encryption), encryption);
+            var limit = new HandshakeLimit(HANDSHAKE_BYTES_MAX, _ -> true);
+            channel.pipeline().addLast(new KeyUpdateLimit(), limit, tls.newHandler(channel.alloc()));
         }
         var connection = new HttpConnection(channel, limits, handler, threads, connections::remove);
         connections.add(connection);

@@ -18,6 +18,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
+import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapBudget;
@@ -112,7 +113,11 @@ public final class PeerChannels {
         Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
         var encryption = tls.get();
         if (encryption != null) {
-            socket.pipeline().addLast(new KeyUpdateLimit(), encryption.newHandler(socket.alloc(), host, port));
+            socket.pipeline()
+                    .addLast(
+                            new KeyUpdateLimit(),
+                            HandshakeLimit.outgoing(),
+                            encryption.newHandler(socket.alloc(), host, port));
         }
         socket.pipeline().addLast(new UpgradeHandshake(login.get(), request, encryption != null));
         if (isBounded) {

@@ -2,6 +2,7 @@ package io.redpoll.sentinel.channel;
 
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.HostLookups;
+import io.redpoll.proto.net.OutgoingSocket;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,7 +28,7 @@ public final class RespClient implements AutoCloseable {
     ///
     /// @param timeoutMs the timeout for connecting and for each reply
     public RespClient(String host, int port, TlsContext tls, int timeoutMs) throws IOException {
-        var connected = new Socket();
+        var connected = new OutgoingSocket();
         try {
             connected.connect(HostLookups.MEMBERS.resolve(host, port, timeoutMs), timeoutMs);
             connected.setSoTimeout(timeoutMs);

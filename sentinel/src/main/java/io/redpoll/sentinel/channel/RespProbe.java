@@ -8,6 +8,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.sentinel.state.Directives;
@@ -121,7 +122,7 @@ final class RespProbe implements Probe {
                         protected void initChannel(Channel beginning) {
                             var encrypted = tls.toServers();
                             if (encrypted != null) {
-                                beginning.pipeline().addLast(new KeyUpdateLimit());
+                                beginning.pipeline().addLast(new KeyUpdateLimit(), HandshakeLimit.outgoing());
                                 beginning.pipeline().addLast(encrypted.newHandler(beginning.alloc()));
                             }
                             beginning.pipeline().addLast(new ReplyDecoder(), Connection.this);

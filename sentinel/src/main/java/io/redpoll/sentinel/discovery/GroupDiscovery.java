@@ -173,7 +173,8 @@ public final class GroupDiscovery implements AutoCloseable {
                 .filter(leader -> !asked.contains(leader) && !leader.equals(group.self()))
                 .toList();
         var answers = new ArrayList<>(survey.answers());
-        answers.addAll(Survey.of(List.of(), order.of(leaders, List.of()), group.state(), channels, order::noteAsked).answers());
+        answers.addAll(Survey.of(List.of(), order.of(leaders, List.of()), group.state(), channels, order::noteAsked)
+                .answers());
         answers.stream()
                 .filter(answer -> members.stream().anyMatch(answer::is))
                 .forEach(answer -> group.moved(answer.self()));

@@ -93,7 +93,10 @@ record Survey(List<GroupView> answers, Map<Member, StatusRuntimeException> failu
                         .map(Peer::member)
                         .filter(address -> !address.equals(self.member()))
                         .toList(),
-                List.of(), ControlState.empty(), channels, _ -> {});
+                List.of(),
+                ControlState.empty(),
+                channels,
+                _ -> {});
     }
 
     boolean hasAnswered(Peer member) {

@@ -51,7 +51,9 @@ class SurveyTest {
 
     @Test
     void allRequiredAddressesAreAsked() throws InterruptedException {
-        var required = Stream.generate(() -> new Member("127.0.0.1", Ports.take())).limit(10).toList();
+        var required = Stream.generate(() -> new Member("127.0.0.1", Ports.take()))
+                .limit(10)
+                .toList();
 
         var survey = Survey.of(required, List.of(), ControlState.empty(), channels, _ -> {});
 
