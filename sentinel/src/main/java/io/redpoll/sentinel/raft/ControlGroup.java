@@ -126,7 +126,7 @@ public final class ControlGroup implements AutoCloseable {
     /// @param existing the members of a group that this sentinel must enter; empty if it is a founder or has data
     public synchronized void start(List<Member> founders, List<Peer> existing) throws IOException {
         var file = directory.resolveSibling(PEER_FILE);
-        var first = existing.isEmpty() ? founders.stream().map(Member::founder).toList() : existing;
+        var first = existing.isEmpty() ? Member.founders(founders) : existing;
         var id = self.founder().id();
         if (hasData()) {
             open(Files.readString(file).strip(), first);

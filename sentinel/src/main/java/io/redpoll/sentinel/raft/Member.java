@@ -1,6 +1,8 @@
 package io.redpoll.sentinel.raft;
 
 import io.redpoll.sentinel.state.StateLimits;
+import java.util.LinkedHashMap;
+import java.util.List;
 
 /// A sentinel, identified by its host and port.
 public record Member(String host, int port) {
@@ -22,6 +24,13 @@ public record Member(String host, int port) {
     /// one.
     Peer founder() {
         return new Peer(host.replace(':', '.') + "_" + port, this);
+    }
+
+    /// The peers of the founding members. Of hosts that differ only in colons and dots, the first one counts.
+    static List<Peer> founders(List<Member> members) {
+        var byId = new LinkedHashMap<String, Peer>();
+        members.stream().map(Member::founder).forEach(peer -> byId.putIfAbsent(peer.id(), peer));
+        return List.copyOf(byId.values());
     }
 
     @Override

@@ -49,6 +49,14 @@ class ControlGroupTest {
         }
     }
 
+    /// SENTINEL CONFIG SET announce-ip adds such a founder at the next start.
+    @Test
+    void foundersWithTheSameIdCountOnce() throws Exception {
+        try (var member = new TestMember(directory, SELF, List.of(SELF, new Member("127:0:0:1", SELF.port())))) {
+            Await.until("it leads", member.group::leads);
+        }
+    }
+
     @Test
     void addressesOfStrangersAreForgotten() {
         var transport = new RaftTransport(
