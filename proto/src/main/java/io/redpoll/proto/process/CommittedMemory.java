@@ -13,10 +13,11 @@ final class CommittedMemory implements LongSupplier {
     private final long heapBytesMax;
 
     /// How much running scripts can add to the heap at once. The rest of an unused heap is lent to buffers and to free
-    /// space between the data, which shrink again while the heap grows.
+    /// space between the data, as long as [MeasuredHeap] keeps the heap from needing it.
     private final long growthBytesMax;
     private long residentHeapBytes;
     private volatile long socketBytes;
+    private volatile long lentHeapBytes;
 
     /// @param limitBytes the limit of the process. At most a quarter is set aside for the heap, as in bin/launch, so
     ///     that a larger `-Xmx` does not leave an empty node without room
@@ -33,12 +34,18 @@ final class CommittedMemory implements LongSupplier {
         long total = heap.totalMemory();
         residentHeapBytes = Math.min(total, Math.max(residentHeapBytes, total - heap.freeMemory()));
         socketBytes = cgroup == null ? 0 : cgroup.read("sock ");
+        lentHeapBytes = Math.max(0, heapBytesMax - residentHeapBytes - growthBytesMax);
         return anonymousBytes() + socketBytes + Math.clamp(heapBytesMax - residentHeapBytes, 0, growthBytesMax);
     }
 
     /// The kernel's socket buffers in the last measurement. Safe for any thread.
     long socketBytes() {
         return socketBytes;
+    }
+
+    /// The part of the heap that the last measurement does not include. Safe for any thread.
+    long lentHeapBytes() {
+        return lentHeapBytes;
     }
 
     private long anonymousBytes() {

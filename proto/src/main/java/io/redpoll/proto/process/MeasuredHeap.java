@@ -6,13 +6,20 @@ import java.util.concurrent.TimeUnit;
 /// Checks the real use of the heap before an owner of the [HeapBudget] grows. Safe for any thread.
 ///
 /// The shares of the budget fit into the heap only if all charges are right. But a script can keep more alive than it
-/// is charged for, and only the garbage collector finds that. The owners then get less than their shares.
+/// is charged for, and only the garbage collector finds that. The owners then get less than their shares. So
+/// they do if the process has no room below its [MemoryCeiling] for the whole heap.
 public final class MeasuredHeap {
     private static final Runtime RUNTIME = Runtime.getRuntime();
     private static final long HEAP_BYTES = RUNTIME.maxMemory();
 
     /// The rest of the heap is for the young generation and for the small objects of other threads.
     private static final long USED_BYTES_MAX = HEAP_BYTES - Math.clamp(12L << 20, HEAP_BYTES / 16, HEAP_BYTES / 4);
+
+    /// The margin above the ceiling can take this much of the heap.
+    private static final long MISSING_BYTES_MAX = 16 << 20;
+
+    /// Clients must be able to connect and delete keys, however little memory is left.
+    private static final long USED_BYTES_MIN = 32 << 20;
 
     /// An owner is checked each time that it has grown by this much.
     private static final int STEP_BYTES = 256 << 10;
@@ -29,7 +36,7 @@ public final class MeasuredHeap {
     /// @param ownerBytes all that the owner has charged, including `newBytes`
     public static boolean allowsGrowth(long ownerBytes, long newBytes) {
         if (ownerBytes / STEP_BYTES <= (ownerBytes - newBytes) / STEP_BYTES
-                || usedBytes() + newBytes <= USED_BYTES_MAX) {
+                || usedBytes() + newBytes <= usedBytesMax()) {
             return true;
         }
         if (System.nanoTime() - refusedAtNs < PAUSE_NS) {
@@ -47,13 +54,22 @@ public final class MeasuredHeap {
         return usesAtMost(USED_BYTES_MAX - newBytes);
     }
 
-    /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
+    /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody, or if the
+    /// process has no room for the heap to grow.
     ///
     /// @param newBytes already charged
     public static boolean hasRoomForClient(long newBytes) {
         var owners = Arrays.stream(HeapBudget.values());
         long chargedBytes = owners.mapToLong(HeapBudget::usedBytes).sum();
-        return usesAtMost(Math.min(USED_BYTES_MAX, chargedBytes + HEAP_BYTES / 2) - newBytes);
+        return usesAtMost(Math.min(usedBytesMax(), chargedBytes + HEAP_BYTES / 2) - newBytes);
+    }
+
+    /// The collector keeps two fifths of the heap free, and garbage makes them resident.
+    private static long usedBytesMax() {
+        long missingBytes = MemoryCeiling.missingHeapBytes() - MISSING_BYTES_MAX;
+        return missingBytes <= 0
+                ? USED_BYTES_MAX
+                : Math.min(USED_BYTES_MAX, Math.max(USED_BYTES_MIN, (HEAP_BYTES - missingBytes) / 5 * 3));
     }
 
     private static boolean usesAtMost(long bytes) {

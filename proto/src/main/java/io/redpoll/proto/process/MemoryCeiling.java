@@ -73,6 +73,11 @@ public final class MemoryCeiling {
         return LIMIT_BYTES > 0 && !PROCESS.hasRoom(moreBytes - (LIMIT_BYTES - PROCESS.bytes));
     }
 
+    /// By how much the process would be above its ceiling if all of the heap were resident; 0 if it would not.
+    static long missingHeapBytes() {
+        return LIMIT_BYTES == 0 ? 0 : Math.max(0, -PROCESS.roomBytes() + COMMITTED.lentHeapBytes());
+    }
+
     /// The ceiling; 0 if there is none.
     public long bytes() {
         return bytes;
