@@ -9,7 +9,9 @@ import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.config.SnapshotConfig;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.node.memory.Swap;
 import io.redpoll.node.metrics.RedisLogFormatter;
 import io.redpoll.node.server.Version;
 import io.redpoll.proto.error.ErrorText;
@@ -106,6 +108,9 @@ public final class Main {
                 .ifPresent(LOG::warning);
         var slab = new Slab();
         limitMemory(config.follow(KeyspaceDirectives::maxmemoryBytes, next -> limitMemory(next, slab)), slab);
+        long acceptedBytes = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
+        Swap.PROCESS.enable(
+                new Swap.Settings(() -> SnapshotConfig.of(config).directory(), slab::reserved, acceptedBytes));
         var node = new Node(config, slab);
         systemd.report(node::progress, node::isAlive);
         node.shutdown().onEnd(systemd::stopping);

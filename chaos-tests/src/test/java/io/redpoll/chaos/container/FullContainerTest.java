@@ -2,6 +2,7 @@ package io.redpoll.chaos.container;
 
 import static io.redpoll.testing.Need.DOCKER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -56,6 +58,36 @@ class FullContainerTest {
                 replica.assertRuns();
             }
             master.assertRuns();
+        }
+    }
+
+    /// A chunk of a stream keeps the field names of its first entry, also after that entry was trimmed. A load takes
+    /// the names of the first entry that is left, so that these streams become three times as large.
+    @Test
+    void startsAgainWithDataThatGrowsInALoad() throws IOException {
+        try (var node = start(256)) {
+            String keys;
+            try (var client = node.awaitServer("secret").client("secret")) {
+                for (int i = 0; i < 100; i++) {
+                    client.ask("XADD s MAXLEN 50 * " + "f".repeat(i == 50 ? 1 : 500) + " v");
+                }
+                int copies = 0;
+                while (client.ask("COPY s " + copies).equals(":1")) {
+                    copies++;
+                }
+                keys = client.ask("DBSIZE");
+                assertEquals("+OK", client.ask("SAVE"));
+            }
+
+            Docker.output("restart", node.id());
+
+            try (var client = node.awaitServer("secret").client("secret")) {
+                assertEquals(keys, client.ask("DBSIZE"));
+                assertTrue(client.info("allocator_swapped") > 0);
+                assertEquals(":50", client.ask("XLEN 0"));
+                assertEquals("+OK", client.ask("FLUSHALL"));
+                Await.until("writes are accepted", () -> client.ask("SET k v").equals("+OK"));
+            }
         }
     }
 

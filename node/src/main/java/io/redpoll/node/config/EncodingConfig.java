@@ -95,25 +95,6 @@ public record EncodingConfig(
                 config.get(HLL_SPARSE_MAX_BYTES));
     }
 
-    /// These settings with the limits at which collections take the least memory.
-    EncodingConfig mostCompact() {
-        long max = Long.MAX_VALUE;
-        return new EncodingConfig(
-                max,
-                max,
-                LAST_NODE_SIZE,
-                max,
-                max,
-                max,
-                max,
-                max,
-                0,
-                0,
-                streamIdSeconds,
-                streamIdsMax,
-                hyperLogLogBytesMax);
-    }
-
     /// The most bytes in a list's node.
     public int listNodeBytesMax() {
         // As in Redis: −1 is 4 KiB and each further step doubles it; 0 allows one element (quicklist.c).

@@ -24,7 +24,6 @@ public final class KeyspaceConfig {
     private volatile DefragConfig defrag = DefragConfig.DEFAULT;
     private volatile boolean isImporting;
     private volatile EncodingConfig encodings = EncodingConfig.DEFAULT;
-    private volatile boolean ignoresEncodingLimits;
 
     /// Redis's defaults: no limit, no eviction.
     public KeyspaceConfig() {
@@ -133,16 +132,7 @@ public final class KeyspaceConfig {
 
     /// The current limits of compact encodings, as one immutable object: a caller may keep it during a command.
     public EncodingConfig encodings() {
-        return ignoresEncodingLimits ? encodings.mostCompact() : encodings;
-    }
-
-    public boolean ignoresEncodingLimits() {
-        return ignoresEncodingLimits;
-    }
-
-    /// While this is on, values keep their compact encodings for as long as possible.
-    public void ignoreEncodingLimits(boolean on) {
-        ignoresEncodingLimits = on;
+        return encodings;
     }
 
     public KeyspaceConfig encodings(EncodingConfig limits) {

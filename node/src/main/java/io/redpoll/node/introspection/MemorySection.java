@@ -1,6 +1,7 @@
 package io.redpoll.node.introspection;
 
 import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.memory.Swap;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
 import io.redpoll.node.scripting.Functions;
@@ -57,7 +58,8 @@ public final class MemorySection implements InfoSection {
                 .line("used_memory_jvm", now.jvm())
                 .line("allocator_allocated", now.used())
                 .line("allocator_active", now.reserved())
-                .line("allocator_resident", now.reserved())
+                .line("allocator_resident", now.reserved() - Swap.PROCESS.bytes())
+                .line("allocator_swapped", Swap.PROCESS.bytes())
                 .bytes("total_system_memory", MemoryFacts.systemBytes());
         to.line("mem_ceiling", MemoryCeiling.PROCESS.bytes());
         for (var owner : HeapBudget.values()) {

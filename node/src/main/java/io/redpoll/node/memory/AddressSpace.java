@@ -26,6 +26,9 @@ final class AddressSpace {
     private static final int PROT_NONE = 0;
     private static final int PROT_READ_WRITE = 3;
     private static final int MAP_PRIVATE_ANONYMOUS_NORESERVE = 0x4022;
+    private static final int MAP_SHARED = 1;
+    private static final int MAP_FIXED = 0x10;
+    private static final int MADV_RANDOM = 1;
     private static final int MADV_DONTNEED = 4;
     private static final int MADV_HUGEPAGE = 14;
     private static final int MADV_NOHUGEPAGE = 15;
@@ -105,7 +108,7 @@ final class AddressSpace {
 
     /// Sets whether the first access to a region may make all of it resident.
     void allowHugePage(long region, boolean isAllowed) {
-        advise(region, REGION_BYTES, isAllowed ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
+        advise(region, REGION_BYTES, isAllowed && !Swap.PROCESS.contains(region) ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
     }
 
     /// Allocates a zeroed piece of whole pages.
@@ -131,9 +134,13 @@ final class AddressSpace {
         return true;
     }
 
-    /// Returns the pages to the system; later reads find zeros.
+    /// Returns the pages of a region or a piece to the system; later reads find zeros.
     void discard(long address, long bytes) {
-        advise(address, bytes, MADV_DONTNEED);
+        if (!Swap.PROCESS.remove(address, bytes)) {
+            advise(address, bytes, MADV_DONTNEED);
+        } else if (map(address, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE | MAP_FIXED, -1) < 0) {
+            OutOfMemoryExit.endProcess(bytes);
+        }
     }
 
     private OutOfMemoryError exhausted() {
@@ -156,10 +163,23 @@ final class AddressSpace {
         advise(address, bytes, MADV_DONTNEED);
     }
 
+    /// See [SwapFile#map]. The pages are small, because the kernel reads and writes each one as a whole.
+    static long mapFile(int descriptor, long address, long bytes) {
+        long mapped =
+                map(address, bytes, PROT_READ_WRITE, address == 0 ? MAP_SHARED : MAP_SHARED | MAP_FIXED, descriptor);
+        if (mapped >= 0) {
+            advise(mapped, bytes, MADV_RANDOM);
+        }
+        return mapped;
+    }
+
     private static long reserve(long bytes) {
+        return map(0, bytes, PROT_NONE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1);
+    }
+
+    private static long map(long address, long bytes, int protection, int flags, int descriptor) {
         try {
-            long address = (long) MMAP.invokeExact(0L, bytes, PROT_NONE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1, 0L);
-            return address;
+            return (long) MMAP.invokeExact(address, bytes, protection, flags, descriptor, 0L);
         } catch (Throwable e) {
             throw new AssertionError("mmap", e);
         }
@@ -184,7 +204,7 @@ final class AddressSpace {
         }
     }
 
-    private static MethodHandle bind(String name, FunctionDescriptor descriptor) {
+    static MethodHandle bind(String name, FunctionDescriptor descriptor) {
         MemorySegment function = LINKER.defaultLookup().findOrThrow(name);
         return LINKER.downcallHandle(function, descriptor);
     }

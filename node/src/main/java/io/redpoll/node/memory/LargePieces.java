@@ -36,8 +36,17 @@ final class LargePieces {
     }
 
     /// Allocates a zeroed piece of this size class.
-    synchronized long take(int sizeClass) {
+    long take(int sizeClass) {
         long bytes = SizeClass.bytes(sizeClass);
+        boolean needsSwap = Swap.PROCESS.isNeeded(bytes);
+        long address = takeAddress(bytes);
+        if (needsSwap) {
+            Swap.PROCESS.add(address, bytes);
+        }
+        return address;
+    }
+
+    private synchronized long takeAddress(long bytes) {
         assert bytes % AddressSpace.PAGE_BYTES == 0 : "ranges are of whole pages";
         long address;
         var range = ranges.ceiling(new Range(bytes, 0));

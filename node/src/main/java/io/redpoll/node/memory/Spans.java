@@ -60,23 +60,23 @@ final class Spans {
     /// @param sizeClass the size class of the blocks in the span
     long take(long bytes, int sizeClass) {
         var ceiling = MemoryCeiling.PROCESS;
-        long span = takeAddress(bytes, sizeClass);
+        long span = takeAddress(bytes, sizeClass, Swap.PROCESS.isNeeded(LARGE_BYTES));
         if (ceiling.bytes() > 0 && span % LARGE_BYTES == 0) {
             space.allowHugePage(span, bytes == SMALL_BYTES || ceiling.hasRoom(HUGE_PAGE_ROOM_BYTES_MIN));
         }
         return span;
     }
 
-    private synchronized long takeAddress(long bytes, int sizeClass) {
+    private synchronized long takeAddress(long bytes, int sizeClass, boolean needsSwap) {
         if (bytes == LARGE_BYTES) {
-            int region = region();
+            int region = region(needsSwap);
             owners[region * OF_REGION] = (byte) (sizeClass + 1);
             return space.regionAt(region);
         }
         Integer broke = broken.peekFirst();
         int region;
         if (broke == null) {
-            region = region();
+            region = region(needsSwap);
             free[region] = ALL_FREE;
             broken.addFirst(region);
         } else {
@@ -183,16 +183,19 @@ final class Spans {
         return space.regionAt(region) + place * SMALL_BYTES;
     }
 
-    private int region() {
-        Integer known = warm.pollLast();
-        if (known != null) {
-            return known;
+    private int region(boolean needsSwap) {
+        if (!warm.isEmpty()) {
+            return warm.removeLast();
         }
         reservedBytes += LARGE_BYTES;
-        known = cold.pollLast();
-        if (known != null) {
-            return known;
+        int region = cold.isEmpty() ? newRegion() : cold.removeLast();
+        if (needsSwap) {
+            Swap.PROCESS.add(space.regionAt(region), LARGE_BYTES);
         }
+        return region;
+    }
+
+    private int newRegion() {
         int region = space.regionOf(space.region());
         if (region >= free.length) {
             int length = free.length * 2;

@@ -444,10 +444,8 @@ public final class RdbReader implements AutoCloseable {
         if (length > packed * COMPRESSION_BELIEVED && length != Lzf.expandedLength(from, packed)) {
             throw new RdbException("a compressed string is damaged");
         }
-        if (length > UNCHECKED_BYTES_MAX && MemoryCeiling.isAboveLimitWith(length)) {
-            throw new RdbException("a compressed string does not fit into the memory limit of the process");
-        }
-        var room = into.room((int) length);
+        boolean fits = length <= UNCHECKED_BYTES_MAX || !MemoryCeiling.isAboveLimitWith(length);
+        var room = fits ? into.room((int) length) : into.roomInSwap((int) length);
         if (!Lzf.expand(from, packed, room.address(), length)) {
             throw new RdbException("a compressed string is damaged");
         }

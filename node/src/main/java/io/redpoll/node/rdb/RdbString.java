@@ -2,8 +2,10 @@ package io.redpoll.node.rdb;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.memory.Swap;
 import io.redpoll.proto.bytes.Numbers;
 import io.redpoll.proto.bytes.Slice;
+import java.lang.foreign.Arena;
 import org.jspecify.annotations.Nullable;
 
 /// A string that is being read: either in place, or decoded into memory outside the heap. Valid until the next string
@@ -13,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class RdbString implements AutoCloseable {
     private final Slice view = new Slice();
     private @Nullable ByteBuf decoded;
+    private @Nullable Arena swapped;
 
     Slice of(long address, int length) {
         return view.point(address, length);
@@ -35,8 +38,25 @@ public final class RdbString implements AutoCloseable {
         return view.point(memory.memoryAddress(), length);
     }
 
+    /// Like [#room(int)], for a string that does not fit into the memory limit.
+    ///
+    /// @throws RdbException if the node is not loading its files, or the disk has no room
+    Slice roomInSwap(int length) throws RdbException {
+        close();
+        swapped = Arena.ofShared();
+        var memory = Swap.PROCESS.loadBuffer(length, swapped);
+        if (memory == null) {
+            throw new RdbException("a compressed string does not fit into the memory limit of the process");
+        }
+        return view.point(memory.address(), length);
+    }
+
     @Override
     public void close() {
+        if (swapped != null) {
+            swapped.close();
+            swapped = null;
+        }
         if (decoded != null) {
             decoded.release();
             decoded = null;

@@ -21,7 +21,6 @@ import io.redpoll.node.rdb.RdbHeader;
 import io.redpoll.node.rdb.RdbLoad;
 import io.redpoll.node.rdb.SavedPosition;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.node.store.LoadLimit;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
@@ -132,10 +131,9 @@ public final class Recovery implements AutoCloseable {
     private @Nullable AofLoadResult loadAtStart(Runnable afterCommand) throws IOException {
         TemporaryFile.deleteAbandoned(disk, config.directory());
         var snapshot = snapshots.get();
-        var limit = dispatch.keyspace().loadLimit();
         if (!config.appendOnly()) {
             if (disk.exists(snapshot.path())) {
-                load(snapshot, limit);
+                load(snapshot);
                 goOnFromSnapshot();
             }
             return null;
@@ -147,7 +145,7 @@ public final class Recovery implements AutoCloseable {
         }
         AofLoadResult loaded;
         try {
-            loaded = limit.run(() -> load(dispatch.keyspace(), afterCommand));
+            loaded = load(dispatch.keyspace(), afterCommand);
         } catch (IOException e) {
             upgrade.undo();
             throw e;
@@ -176,13 +174,14 @@ public final class Recovery implements AutoCloseable {
                 : "";
     }
 
-    private void load(SnapshotConfig snapshot, LoadLimit limit) throws IOException {
+    private void load(SnapshotConfig snapshot) throws IOException {
         long began = System.nanoTime();
         var path = snapshot.path();
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             long size = mapped.byteSize();
-            long bytes = limit.run(() -> load(path, mapped.address(), size, dispatch.keyspace(), true));
+            var into = dispatch.keyspace();
+            long bytes = into.loadLimit().run(() -> load(path, mapped.address(), size, into, true));
             if (bytes < size) {
                 LOG.log(Level.WARNING, "{0} has {1} bytes after its end, which are ignored", new Object[] {
                     path, Long.toString(size - bytes)
@@ -301,6 +300,10 @@ public final class Recovery implements AutoCloseable {
     }
 
     private AofLoadResult load(Keyspace into, Runnable afterCommand) throws IOException {
+        return into.loadLimit().run(() -> replay(into, afterCommand));
+    }
+
+    private AofLoadResult replay(Keyspace into, Runnable afterCommand) throws IOException {
         long began = System.nanoTime();
         forgetLibraries();
         AofLoadResult loaded;

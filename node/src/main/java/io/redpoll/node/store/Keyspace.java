@@ -61,7 +61,7 @@ public final class Keyspace {
         this.evictionLimit = new EvictionLimit(config, slab);
         this.databases = new AtomicReferenceArray<>(config.databases());
         this.reclaimer = new Reclaimer(slab);
-        this.loadLimit = new LoadLimit(this, config);
+        this.loadLimit = new LoadLimit(this);
     }
 
     public SlotLocks locks() {

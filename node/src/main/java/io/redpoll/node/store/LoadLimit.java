@@ -1,20 +1,15 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.node.memory.Swap;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.logging.Logger;
 
-/// Keeps the load at the start, and the data that a master sends, within the memory limit of a container.
-///
-/// The files may have been written with higher limits for compact encodings, and need many times the memory with
-/// the current ones. So if the data does not fit, it is loaded again without these limits.
+/// Keeps a load of the files, and the data that a master sends, within the memory limit of a container. A load may use
+/// [Swap], but a master's data may not.
 public final class LoadLimit {
-    private static final Logger LOG = Logger.getLogger(LoadLimit.class.getName());
-
     /// This much data is never refused, because a running node accepts it.
     private static final long ACCEPTED_BYTES = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
 
@@ -32,50 +27,33 @@ public final class LoadLimit {
     }
 
     private final Keyspace keyspace;
-    private final KeyspaceConfig config;
     private volatile boolean isLoading;
     private volatile boolean isExceeded;
     private volatile boolean isReplicating;
 
-    LoadLimit(Keyspace keyspace, KeyspaceConfig config) {
+    LoadLimit(Keyspace keyspace) {
         this.keyspace = keyspace;
-        this.config = config;
     }
 
-    /// Runs the load once or twice. The caller holds no slot lock.
+    /// Runs a load. Only one may run in the process at a time.
     ///
-    /// @throws IOException if the load fails, or the data does not fit
+    /// @throws IOException if the load fails, or the data fits neither into the memory nor on the disk
     public <T> T run(Load<T> load) throws IOException {
-        try {
-            return attempt(load);
-        } catch (IOException e) {
-            if (!isExceeded) {
-                throw e;
-            }
-        }
-        LOG.warning("The data does not fit into the memory limit. Loading it again with the most compact encodings,"
-                + " which is slow: raise the memory limit, or hash-max-listpack-entries and similar limits");
-        keyspace.deleteAll();
-        config.ignoreEncodingLimits(true);
-        try {
-            return attempt(load);
-        } finally {
-            config.ignoreEncodingLimits(false);
-        }
-    }
-
-    private <T> T attempt(Load<T> load) throws IOException {
         isExceeded = false;
         isLoading = MemoryCeiling.LIMIT_BYTES > 0;
+        Swap.PROCESS.setLoading(true);
         try {
             return load.run();
         } catch (IOException | RuntimeException e) {
             if (isExceeded) {
-                throw new IOException("The data does not fit into the memory limit of the process: raise it", e);
+                throw new IOException(
+                        "The data does not fit into the memory limit of the process: raise it, or free disk space in dir",
+                        e);
             }
             throw e;
         } finally {
             isLoading = false;
+            Swap.PROCESS.setLoading(false);
         }
     }
 
@@ -124,7 +102,8 @@ public final class LoadLimit {
         }
         var ceiling = MemoryCeiling.PROCESS;
         long roomBytes = ceiling.roomBytes() + MemoryCeiling.LIMIT_BYTES - ceiling.bytes();
-        if (roomBytes < 0 || (bytes > roomBytes && bytes > roomBytes + freeBytes())) {
+        boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + freeBytes());
+        if (!fits && !Swap.PROCESS.hasRoomForLoad(bytes)) {
             isExceeded = true;
             throw new IllegalStateException("no memory is left after " + keyspace.usedMemory() + " bytes of data");
         }

@@ -272,17 +272,6 @@ public final class Sets {
             table.remove();
             record = 0;
             access.tell(key, Event.DEL);
-        } else if (kind == NUMBERS && config.ignoresEncodingLimits() && isSmallerAsListpack()) {
-            convert(PACKED);
         }
-    }
-
-    /// One large number makes all entries of an intset wide. Such a set may have been a listpack when it was saved.
-    private boolean isSmallerAsListpack() {
-        long bytes = Listpack.EMPTY_BYTES;
-        for (var all = elements(); all.next(); ) {
-            bytes += Listpack.entryBytes(all.name());
-        }
-        return bytes < Intset.bytes(value());
     }
 }

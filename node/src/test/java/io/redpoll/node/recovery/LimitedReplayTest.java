@@ -13,7 +13,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Needs(PROCESS)
 class LimitedReplayTest {
     private static final int LIMIT_MIB = 256;
+    private static final String TOO_LARGE_WRITE = "*4\r\n$8\r\nSETRANGE\r\n$1\r\nk\r\n$9\r\n300000000\r\n$1\r\nx\r\n";
 
     @TempDir
     Path directory;
@@ -103,19 +107,45 @@ class LimitedReplayTest {
                 var client = new RespClient(master.port)) {
             assertEquals(":101", client.ask("DBSIZE"));
             assertTrue(master.peakMib() < LIMIT_MIB);
-            client.ask("SADD set " + "x".repeat(100));
-            assertEquals("$hashtable", client.ask("OBJECT ENCODING set"));
         }
     }
 
     @Test
-    void startFailsWithAMessageIfTheDataDoesNotFit() throws IOException {
-        var command = "*4\r\n$8\r\nSETRANGE\r\n$1\r\nk\r\n$9\r\n300000000\r\n$1\r\nx\r\n";
-        Files.writeString(directory.resolve("appendonly.aof"), command);
+    void dataThatDoesNotFitIsSwappedUntilItIsDeleted() throws IOException {
+        Files.writeString(directory.resolve("appendonly.aof"), TOO_LARGE_WRITE);
 
-        var error = assertThrows(IOException.class, () -> startMaster().close());
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            assertEquals("$x", client.ask("GETRANGE k -1 -1"));
+            assertTrue(master.log().contains("The rest is kept in temporary files"), master.log());
+            assertTrue(master.peakMib() < LIMIT_MIB);
+            assertTrue(client.ask("SET small v").startsWith("-OOM"));
+
+            assertEquals(":1", client.ask("DEL k"));
+
+            Await.info(client, "memory", "allocator_swapped:0");
+            assertEquals(":1000001", client.ask("SETRANGE k 1000000 x"));
+        }
+    }
+
+    @Test
+    void startFailsWithAMessageIfTheDataDoesNotFitAndCannotBeSwapped(@TempDir(factory = InMemory.class) Path tmpfs)
+            throws IOException {
+        Files.writeString(tmpfs.resolve("appendonly.aof"), TOO_LARGE_WRITE);
+
+        var error = assertThrows(
+                IOException.class,
+                () -> NodeProcess.limitedTo(LIMIT_MIB, tmpfs, "--appendonly", "yes")
+                        .close());
 
         assertTrue(error.toString().contains("memory limit of the process: raise it"), error.toString());
+    }
+
+    static final class InMemory implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context) throws IOException {
+            return Files.createTempDirectory(Path.of("/dev/shm"), "junit");
+        }
     }
 
     private NodeProcess startMaster() throws IOException {

@@ -69,20 +69,6 @@ class SetsTest {
     }
 
     @Test
-    void mostCompactEncodingOfSmallNumbersAndALargeOneIsAListpack() {
-        store.config.ignoreEncodingLimits(true);
-        for (int i = 1000; i < 1100; i++) {
-            add("s", Integer.toString(i));
-        }
-        assertEquals("intset", store.with("s", store.access.keys()::encoding));
-
-        add("s", Long.toString(Long.MAX_VALUE));
-
-        assertEquals("listpack", store.with("s", store.access.keys()::encoding));
-        assertEquals(101, content("s").size());
-    }
-
-    @Test
     void numbersOfGrowingWidthStayInOrder() {
         for (var number : new long[] {5, -7, 40_000, 5, Long.MIN_VALUE, 70_000, Long.MAX_VALUE, 0}) {
             add("s", Long.toString(number));

@@ -1,0 +1,146 @@
+package io.redpoll.node.memory;
+
+import io.redpoll.proto.process.MemoryCeiling;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// Puts new data into mapped files if the memory limit of the container has no room for it. Safe for any thread.
+///
+/// Data can need more memory after a load than it had before: encodings depend on the order of writes and on settings,
+/// and free space on the timing of defragmentation. A node that refused such data could never start again, so nobody
+/// could delete a key. The kernel writes the pages of a mapped file to the disk instead of killing the process, so the
+/// node starts. It is then above `maxmemory`, and evicts keys or refuses writes.
+///
+/// Outside of a load, other limits refuse a write long before. Swap is then the last resort if one of them is wrong.
+public final class Swap {
+    private static final Logger LOG = Logger.getLogger(Swap.class.getName());
+
+    public static final Swap PROCESS = new Swap();
+
+    /// A running node swaps if it would come this close to its limit.
+    private static final long MARGIN_BYTES = 12 << 20;
+
+    /// What is left on the disk for the append-only file.
+    private static final long DISK_BYTES_MIN = 64 << 20;
+
+    /// Half of the mappings that Linux allows by default (`vm.max_map_count`). The JVM needs some, too.
+    private static final int FILES_MAX = 32_000;
+
+    /// The files of these count towards the memory limit.
+    private static final Set<String> MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
+
+    /// @param directory where the files are created
+    /// @param reservedBytes all memory of the allocator, including the files
+    /// @param acceptedBytes how much memory the allocator may take, whatever the rest of the process uses
+    public record Settings(Supplier<Path> directory, LongSupplier reservedBytes, long acceptedBytes) {}
+
+    private final Set<Long> addresses = ConcurrentHashMap.newKeySet();
+    private final AtomicLong swappedBytes = new AtomicLong();
+    private volatile @Nullable Settings settings;
+    private volatile boolean isLoading;
+    private volatile boolean hasFailed;
+
+    private Swap() {}
+
+    /// Without this call, or without a memory limit, nothing is swapped.
+    public void enable(Settings next) {
+        settings = MemoryCeiling.LIMIT_BYTES > 0 ? next : null;
+    }
+
+    /// A load begins to swap earlier, which leaves room for the clients that come afterwards.
+    public void setLoading(boolean is) {
+        hasFailed = false;
+        isLoading = is;
+    }
+
+    /// The size of the data that is in files.
+    public long bytes() {
+        return swappedBytes.get();
+    }
+
+    /// Whether a load is running, and files can hold this many more bytes. Slow.
+    public boolean hasRoomForLoad(long bytes) {
+        var now = settings;
+        return now != null && isLoading && !hasFailed && hasRoom(now.directory().get(), bytes);
+    }
+
+    /// Maps a buffer for a running load until the arena is closed; null if there is no room, or no such load.
+    public @Nullable MemorySegment loadBuffer(long bytes, Arena arena) {
+        long address = isLoading ? map(0, bytes) : SwapFile.FAILED;
+        return address == SwapFile.FAILED
+                ? null
+                : MemorySegment.ofAddress(address).reinterpret(bytes, arena, _ -> SwapFile.unmap(address, bytes));
+    }
+
+    /// Whether this much new memory of the allocator belongs into a file. The caller must not hold the monitor of
+    /// [Spans] or [LargePieces], because measuring the process takes them.
+    boolean isNeeded(long bytes) {
+        var now = settings;
+        if (now == null) {
+            return false;
+        }
+        var ceiling = MemoryCeiling.PROCESS;
+        boolean isShort = isLoading
+                ? !ceiling.hasRoom(bytes + ceiling.bytes() / 16)
+                : MemoryCeiling.isAboveLimitWith(bytes + MARGIN_BYTES);
+        return isShort && now.reservedBytes().getAsLong() - bytes() + bytes > now.acceptedBytes();
+    }
+
+    /// Replaces unused pages by a file, if the disk has room.
+    void add(long address, long bytes) {
+        if (map(address, bytes) == SwapFile.FAILED) {
+            hasFailed = true;
+            return;
+        }
+        addresses.add(address);
+        if (swappedBytes.getAndAdd(bytes) == 0) {
+            LOG.log(
+                    Level.WARNING,
+                    "The data does not fit into the memory limit of {0} MiB. The rest is kept in temporary files,"
+                            + " which is slow: delete keys, or raise the limit",
+                    Long.toString(MemoryCeiling.LIMIT_BYTES >> 20));
+        }
+    }
+
+    /// Whether a file begins at this address.
+    boolean contains(long address) {
+        return swappedBytes.get() > 0 && addresses.contains(address);
+    }
+
+    /// Forgets the file at this address; returns false if there is none.
+    boolean remove(long address, long bytes) {
+        boolean isFile = contains(address) && addresses.remove(address);
+        swappedBytes.addAndGet(isFile ? -bytes : 0);
+        return isFile;
+    }
+
+    private long map(long address, long bytes) {
+        var now = settings;
+        return now != null && hasRoom(now.directory().get(), bytes)
+                ? SwapFile.map(now.directory().get(), address, bytes)
+                : SwapFile.FAILED;
+    }
+
+    private boolean hasRoom(Path directory, long bytes) {
+        try {
+            var store = Files.getFileStore(directory);
+            return addresses.size() < FILES_MAX
+                    && !MEMORY_FILE_SYSTEMS.contains(store.type())
+                    && store.getUsableSpace() >= bytes + DISK_BYTES_MIN
+                    && Files.isWritable(directory);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

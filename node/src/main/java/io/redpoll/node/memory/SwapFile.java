@@ -1,0 +1,55 @@
+package io.redpoll.node.memory;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Path;
+
+/// Maps temporary files for [Swap]. A file has no name, so the kernel deletes it when its mapping or the process ends.
+final class SwapFile {
+    static final long FAILED = -1;
+
+    private static final MethodHandle MKSTEMP = AddressSpace.bind("mkstemp", FunctionDescriptor.of(JAVA_INT, ADDRESS));
+    private static final MethodHandle UNLINK = AddressSpace.bind("unlink", FunctionDescriptor.ofVoid(ADDRESS));
+    private static final MethodHandle FALLOCATE =
+            AddressSpace.bind("posix_fallocate", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG));
+    private static final MethodHandle CLOSE = AddressSpace.bind("close", FunctionDescriptor.ofVoid(JAVA_INT));
+    private static final MethodHandle MUNMAP =
+            AddressSpace.bind("munmap", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG));
+
+    private SwapFile() {}
+
+    /// Maps a new file of zeros. Its blocks are allocated first, because a write to the mapping cannot report a full
+    /// disk.
+    ///
+    /// @param address the pages to replace; 0 for new addresses
+    /// @return the address, or [#FAILED]
+    static long map(Path directory, long address, long bytes) {
+        try (var arena = Arena.ofConfined()) {
+            var name = arena.allocateFrom(directory.resolve("temp-swap-XXXXXX").toString());
+            int descriptor = (int) MKSTEMP.invokeExact(name);
+            if (descriptor < 0) {
+                return FAILED;
+            }
+            UNLINK.invokeExact(name);
+            int error = (int) FALLOCATE.invokeExact(descriptor, 0L, bytes);
+            long mapped = error == 0 ? AddressSpace.mapFile(descriptor, address, bytes) : FAILED;
+            CLOSE.invokeExact(descriptor);
+            return mapped;
+        } catch (Throwable e) {
+            throw new AssertionError("swap file", e);
+        }
+    }
+
+    static void unmap(long address, long bytes) {
+        try {
+            MUNMAP.invokeExact(address, bytes);
+        } catch (Throwable e) {
+            throw new AssertionError("munmap", e);
+        }
+    }
+}
