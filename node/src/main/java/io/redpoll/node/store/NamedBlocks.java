@@ -17,8 +17,7 @@ import io.redpoll.proto.bytes.Slice;
 /// ```
 ///
 /// An empty list is 0 and needs no memory. Blocks move only between commands. This class defines both layouts, except
-/// for the fields
-/// that the calling class stores in a block.
+/// for the fields that the calling class stores in a block.
 final class NamedBlocks {
     static final int HEADER_BYTES = 8;
 
@@ -71,7 +70,7 @@ final class NamedBlocks {
     }
 
     /// Number of names that precede a name.
-    private static int search(long list, Slice name) {
+    static int search(long list, Slice name) {
         int low = 0;
         int high = count(list);
         while (low < high) {

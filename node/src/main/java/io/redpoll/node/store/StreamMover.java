@@ -2,22 +2,29 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.bytes.Slice;
 
-/// For defragmentation, moves the parts of one stream at a time: first its chunks, and then each group with its
-/// consumers and their pending entries.
+/// For defragmentation, moves the parts of one stream at a time: first its chunks, then each group with its
+/// consumers and their pending entries, and then each producer with its ids.
 ///
 /// The stream may change between two steps. Some parts are then skipped or visited twice, which does no harm.
 final class StreamMover {
     /// The index of a group or a consumer before the first one.
     private static final int NONE = -1;
 
+    /// A consumer with more pending entries stays, because all of them must change in one step. They take more memory
+    /// than the region that the consumer keeps from being freed.
+    private static final int PENDING_MAX = 32_768;
+
     private final BlockMover mover;
     private final CountedTree tree;
     private final TreeCursor cursor = new TreeCursor();
+    private final Slice name = new Slice();
 
     // Where the next step begins.
     private int group;
     private int consumer;
+    private int producer;
     private long rank;
 
     StreamMover(SlabCache cache, BlockMover mover) {
@@ -29,6 +36,7 @@ final class StreamMover {
     void begin() {
         group = NONE;
         consumer = NONE;
+        producer = 0;
         rank = 0;
     }
 
@@ -47,7 +55,7 @@ final class StreamMover {
                 moveConsumer(NamedBlocks.at(StreamRoot.groups(root), group));
             }
         }
-        return false;
+        return StreamRoot.producers(root) != 0 && moveProducers(root, end);
     }
 
     private void moveChunks(long root) {
@@ -95,8 +103,7 @@ final class StreamMover {
             moveRecords(pending, Memory.getLong(groupBlock + StreamGroup.PENDING));
             return;
         }
-        // All its records refer to the consumer, so they must change in the same step.
-        if (CountedTree.count(pending) <= ValueMover.STEP) {
+        if (CountedTree.count(pending) <= PENDING_MAX) {
             long moved = NamedBlocks.move(mover, consumers, consumer);
             for (boolean is = moved != block && cursor.first(pending); is; is = cursor.next()) {
                 PendingEntries.setConsumer(cursor.item(), moved);
@@ -114,6 +121,44 @@ final class StreamMover {
             replaceItem(ofConsumer, record, moved);
             replaceItem(ofGroup, record, moved);
         }
+    }
+
+    /// Returns whether there may be more after the mover has seen `end` blocks.
+    private boolean moveProducers(long root, long end) {
+        long block = mover.move(StreamRoot.producers(root), StreamProducers.BYTES);
+        StreamRoot.setProducers(root, block);
+        long list = NamedBlocks.moveList(mover, Memory.getLong(block + StreamProducers.LIST));
+        Memory.putLong(block + StreamProducers.LIST, list);
+        while (producer < NamedBlocks.count(list)) {
+            if (!moveIds(NamedBlocks.move(mover, list, producer))) {
+                producer++;
+                rank = 0;
+            }
+            if (mover.seen() >= end) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Moves one leaf of a producer's tree with its ids; returns false if there was none left.
+    private boolean moveIds(long block) {
+        long byEntry = StreamProducers.byEntry(block);
+        if (rank >= CountedTree.count(byEntry)) {
+            return false;
+        }
+        long byName = NamedBlocks.moveList(mover, StreamProducers.byName(block));
+        Memory.putLong(block + StreamProducers.BY_NAME, byName);
+        byEntry = tree.move(mover, byEntry, rank);
+        Memory.putLong(block + StreamProducers.BY_ENTRY, byEntry);
+        for (tree.atRank(byEntry, rank, cursor); rank < tree.rankBehind(); rank++, cursor.next()) {
+            long id = cursor.item();
+            replaceItem(
+                    byEntry,
+                    id,
+                    NamedBlocks.move(mover, byName, NamedBlocks.search(byName, NamedBlocks.name(id, name))));
+        }
+        return true;
     }
 
     /// Changes the entry with the cursor's key.

@@ -23,6 +23,9 @@ class DefragmenterTest {
     private static final int KEYS = 300_000;
     private static final int MEMBERS = 60_000;
 
+    /// The id of a producer expires soon after the time of its entry.
+    private static final long FUTURE_MS = 1L << 60;
+
     private final Slab slab = new Slab(1L << 32);
 
     private Defragmenter defragmenter(TestStore store) {
@@ -196,7 +199,7 @@ class DefragmenterTest {
     }
 
     @Test
-    void streamsMoveWithTheirGroups() {
+    void streamsMoveWithTheirGroupsAndProducers() {
         try (var store = new TestStore(slab)) {
             int streams = 1000;
             for (int entry = 1; entry <= 200_000; entry++) {
@@ -227,6 +230,7 @@ class DefragmenterTest {
             if (!streams.claim(key)) {
                 streams.create();
                 streams.groups().create(store.slice("group"), StreamId.MIN, 0);
+                streams.producerIds().configure(0, 10_000);
             }
             streams.append(new StreamId(number, 0), _ -> store.slice("x".repeat(60)), 0, 1);
             var group = streams.content().group(0);
@@ -234,6 +238,7 @@ class DefragmenterTest {
             var consumer = group.consumer(owner);
             consumer = consumer == null ? streams.groups().createConsumer(group, owner, number) : consumer;
             streams.groups().deliver(group, consumer, number, 0, number, 1);
+            streams.producerIds().add(owner, store.slice("id " + number), new StreamId(FUTURE_MS + number, 0));
             return true;
         });
     }
@@ -251,6 +256,13 @@ class DefragmenterTest {
                 for (var pending = i < 0 ? group.pending() : group.consumer(i).pending(); pending.next(); ) {
                     found.add(pending.ms() + " " + pending.deliveredMs() + " " + TestStore.text(pending.consumer()));
                 }
+            }
+            var producers = Objects.requireNonNull(streams.content().producers());
+            for (int i = 0; i < producers.count(); i++) {
+                producers.forEach(i, (producer, id, entry) -> {
+                    assertEquals(entry, streams.producerIds().find(producer, id));
+                    found.add(TestStore.text(producer) + " " + TestStore.text(id) + " " + entry);
+                });
             }
             return true;
         });
