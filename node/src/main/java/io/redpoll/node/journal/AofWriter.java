@@ -566,14 +566,19 @@ public final class AofWriter implements AutoCloseable {
                 ? manifest.nextIncrement(prefix)
                 : Manifest.incrementOf(prefix, loose.getLast().sequence() + 1);
         var fresh = directory.resolve(Manifest.TEMPORARY + entry.name());
-        var increment = IncrementalAofFile.create(
-                disk, fresh, entry, position, epochs.before(position), batch, this::awaitRoom);
+        disk.delete(fresh);
+        var file = retryUntilThereIsRoom(() -> disk.append(fresh));
+        var increment =
+                IncrementalAofFile.create(file, entry, position, epochs.before(position), batch, this::awaitRoom);
         isWaitingForRoom = false;
         if (anchored) {
             disk.rename(fresh, directory.resolve(entry.name()));
             disk.syncDirectory(directory);
             manifest = manifest.withIncrement(entry);
-            saveManifestWhenThereIsRoom();
+            retryUntilThereIsRoom(() -> {
+                manifest.save(disk, directory, prefix);
+                return manifest;
+            });
         } else {
             loose.add(entry);
         }
@@ -582,12 +587,16 @@ public final class AofWriter implements AutoCloseable {
         return increment;
     }
 
-    private void saveManifestWhenThereIsRoom() throws IOException {
+    private interface DiskOperation<T> {
+        T run() throws IOException;
+    }
+
+    private <T> T retryUntilThereIsRoom(DiskOperation<T> operation) throws IOException {
         while (true) {
             try {
-                manifest.save(disk, directory, prefix);
+                var result = operation.run();
                 isWaitingForRoom = false;
-                return;
+                return result;
             } catch (DiskFullException full) {
                 awaitRoom(full);
             }

@@ -32,19 +32,17 @@ final class IncrementalAofFile {
     /// Creates a file with its first annotation, the epoch history and, if enabled, a timestamp. The content is durable
     /// when this returns, but the directory entry is not.
     ///
-    /// @param path may differ from the entry's name until the file is valid
+    /// @param file an empty file. Its name may differ from the entry's until it is valid
     /// @param batch an empty batch, which is set up to write to this file
     static IncrementalAofFile create(
-            Disk disk,
-            Path path,
+            Disk.DiskFile file,
             Manifest.Entry entry,
             long position,
             EpochTable epochs,
             AofBatch batch,
             AofBatch.FullDisk full)
             throws IOException {
-        disk.delete(path);
-        var increment = new IncrementalAofFile(entry, createWhenThereIsRoom(disk, path, full), 0, 0);
+        var increment = new IncrementalAofFile(entry, file, 0, 0);
         batch.beginFile(position, epochs.epoch());
         for (var start : epochs.starts()) {
             batch.add(Annotation.history(start));
@@ -53,17 +51,6 @@ final class IncrementalAofFile {
         increment.append(batch, full);
         increment.sync();
         return increment;
-    }
-
-    private static Disk.DiskFile createWhenThereIsRoom(Disk disk, Path path, AofBatch.FullDisk full)
-            throws IOException {
-        while (true) {
-            try {
-                return disk.append(path);
-            } catch (DiskFullException error) {
-                full.awaitRoom(error);
-            }
-        }
     }
 
     Manifest.Entry entry() {
