@@ -83,7 +83,7 @@ class MainTest {
     }
 
     @Test
-    void signalWhileTheDataLoadsEndsWithZero() throws IOException, InterruptedException {
+    void whileTheDataLoadsWritesGetLoadingAndASignalEndsWithZero() throws IOException, InterruptedException {
         // This endless script makes loading last for ever.
         Files.writeString(
                 directory.resolve("appendonly.aof"), "*3\r\n$4\r\nEVAL\r\n$17\r\nwhile true do end\r\n$1\r\n0\r\n");
@@ -103,6 +103,9 @@ class MainTest {
                     return false;
                 }
             });
+            try (var peer = new RespClient(port)) {
+                assertEquals("-LOADING Redis is loading the dataset in memory", peer.ask("SET k v"));
+            }
             process.destroy();
             assertTrue(process.waitFor(60, TimeUnit.SECONDS), Files.readString(log));
             assertEquals(0, process.exitValue(), Files.readString(log));

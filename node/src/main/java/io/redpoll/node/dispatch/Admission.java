@@ -89,7 +89,9 @@ public final class Admission {
         if (state.is(ServingState.NO_QUORUM) && command.isAboutData() && session.isStrict()) {
             return CommandException.NO_QUORUM;
         }
-        if (state.is(ServingState.FOLLOWER)) {
+        // A node has no role while it loads its files at the start.
+        if (state.is(ServingState.FOLLOWER)
+                && !(state.is(ServingState.LOADING) && state.master().isEmpty())) {
             var refused = onReplica(command, session, state);
             if (refused != null) {
                 return refused;
