@@ -7,6 +7,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /// Compiles frequently used functions on a separate thread, one after the other.
 final class HotFunctions {
@@ -20,6 +21,9 @@ final class HotFunctions {
 
     private static final AtomicLong CLASSES_BYTES = new AtomicLong();
     private static final Cleaner UNLOADED = Cleaner.create();
+
+    /// See [LuaCode#compileHotFunctionsWhile].
+    static volatile BooleanSupplier processHasRoom = () -> true;
 
     private static final ThreadPoolExecutor COMPILER = new ThreadPoolExecutor(
             1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), HotFunctions::thread);
@@ -56,7 +60,7 @@ final class HotFunctions {
 
     /// Whether another function may be compiled.
     static boolean hasRoom() {
-        return CLASSES_BYTES.get() < CLASSES_BYTES_MAX;
+        return CLASSES_BYTES.get() < CLASSES_BYTES_MAX && processHasRoom.getAsBoolean();
     }
 
     /// Counts the memory of a class until the JVM unloads it, or until the result is cleaned.

@@ -1,6 +1,8 @@
 package io.redpoll.lua;
 
+import java.util.function.BooleanSupplier;
 /// A compiled Lua program. Immutable, so that runs on any number of threads can share it.
+
 public final class LuaCode {
     /// Called at the start of a compilation, and before its memory grows. May throw to end it.
     @FunctionalInterface
@@ -51,5 +53,11 @@ public final class LuaCode {
             bytes += bytes(inner);
         }
         return bytes;
+    }
+
+    /// Sets the condition under which functions that run often are compiled to JVM classes, which take memory outside
+    /// the heap. It applies to the whole process, and any thread checks it.
+    public static void compileHotFunctionsWhile(BooleanSupplier hasRoom) {
+        HotFunctions.processHasRoom = hasRoom;
     }
 }

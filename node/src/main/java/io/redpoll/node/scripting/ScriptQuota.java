@@ -9,10 +9,16 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MeasuredHeap;
+import io.redpoll.proto.process.MemoryCeiling;
 
 /// The heap that one thread's script uses while it is compiled or runs. A small script is not charged.
 final class ScriptQuota implements MemoryQuota {
     private static final int FREE_BYTES = 256 << 10;
+
+    static {
+        var ceiling = MemoryCeiling.PROCESS;
+        LuaCode.compileHotFunctionsWhile(() -> ceiling.hasRoom(ceiling.bytes() / 16));
+    }
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();
 

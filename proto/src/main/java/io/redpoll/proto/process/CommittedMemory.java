@@ -35,7 +35,10 @@ final class CommittedMemory implements LongSupplier {
         residentHeapBytes = Math.min(total, Math.max(residentHeapBytes, total - heap.freeMemory()));
         socketBytes = cgroup == null ? 0 : cgroup.read("sock ");
         lentHeapBytes = Math.max(0, heapBytesMax - residentHeapBytes - growthBytesMax);
-        return anonymousBytes() + socketBytes + Math.clamp(heapBytesMax - residentHeapBytes, 0, growthBytesMax);
+        return anonymousBytes()
+                + kernelBytes()
+                + socketBytes
+                + Math.clamp(heapBytesMax - residentHeapBytes, 0, growthBytesMax);
     }
 
     /// The kernel's socket buffers in the last measurement. Safe for any thread.
@@ -46,6 +49,12 @@ final class CommittedMemory implements LongSupplier {
     /// The part of the heap that the last measurement does not include. Safe for any thread.
     long lentHeapBytes() {
         return lentHeapBytes;
+    }
+
+    /// The kernel's objects for connections count towards the limit, too. No counter tells them from its caches, so
+    /// this is an estimate: they take 1.5 KB for each connection, which is charged twice as much on the heap.
+    private static long kernelBytes() {
+        return HeapBudget.CLIENTS.usedBytes() / 2;
     }
 
     private long anonymousBytes() {
