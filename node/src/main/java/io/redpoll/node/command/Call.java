@@ -445,6 +445,19 @@ public final class Call implements Arguments {
         return record;
     }
 
+    /// Keeps [#journalAs] from copying long strings, for a caller that never reads the record.
+    public void discardLongRecords() {
+        record.checkGrowth(new RespWriter.GrowthCheck() {
+            @Override
+            public void grows(long bytes) {}
+
+            @Override
+            public boolean discards(long bytes) {
+                return true;
+            }
+        });
+    }
+
     /// Leaves this call out of the journal, whatever it changed.
     public void journalNothing() {
         recordsNothing = true;

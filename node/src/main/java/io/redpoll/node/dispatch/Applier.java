@@ -100,6 +100,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
                 Caller.REPLAY, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
         this.call = new Call(this, access, session, Command.UNKNOWN);
         session.discardReplies();
+        call.discardLongRecords();
         access.listen(this);
         for (int i = 0; i < TOUCHED; i++) {
             touched[i] = new Slice();

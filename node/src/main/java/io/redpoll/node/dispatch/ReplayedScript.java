@@ -31,6 +31,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         this.finder = finder;
         this.access = access;
         call = new Call(control, access, () -> startedMs, session, Command.UNKNOWN);
+        call.discardLongRecords();
         session.workFor(replay);
     }
 
