@@ -51,6 +51,7 @@ public final class Recovery implements AutoCloseable {
     /// files.
     private boolean isLoaded;
 
+    private volatile boolean hasStarted;
     private final Supplier<SnapshotConfig> snapshots;
     private final Disk disk;
     private final DispatchContext dispatch;
@@ -112,6 +113,7 @@ public final class Recovery implements AutoCloseable {
         afterReplayedCommand = afterCommand;
         var loaded = loadAtStart(() -> afterCommand.accept(dispatch.keyspace()));
         applySettings();
+        hasStarted = true;
         return loaded;
     }
 
@@ -352,7 +354,8 @@ public final class Recovery implements AutoCloseable {
     /// reloads the data as it was at that position. Used by a follower whose new leader never received these
     /// writes.
     ///
-    /// @return false if there is no complete file, or it cannot be truncated there; nothing was changed then
+    /// @return false if there is no complete file, if it cannot be truncated there, or if a write failed in the
+    ///     replay. Only a full resynchronization helps then
     public boolean cutTo(long offset) throws IOException {
         deferSettings();
         try {
@@ -393,7 +396,8 @@ public final class Recovery implements AutoCloseable {
         } else {
             loadAfterDeletion(this::reload);
         }
-        return journal.end() == offset;
+        beforeFollowing();
+        return journal.end() == offset && !hasSkippedWrite;
     }
 
     /// Called before the writer is closed and started again: on a full disk, either step may stop the process.
@@ -597,7 +601,12 @@ public final class Recovery implements AutoCloseable {
             try {
                 loadingLibrary.accept(text);
             } catch (CommandException e) {
-                throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
+                if (!hasStarted || !dispatch.state().is(ServingState.FOLLOWER)) {
+                    throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
+                }
+                // Clients may hold the heap that it needs. A full resynchronization brings it back.
+                LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
+                hasSkippedWrite = true;
             }
         }
     }

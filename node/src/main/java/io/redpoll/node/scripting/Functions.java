@@ -126,9 +126,11 @@ public final class Functions {
     private static Loaded combine(
             Map<String, FunctionLibrary> libraries, List<FunctionLibrary> added, boolean mayReplace) {
         for (var library : added) {
-            if (libraries.put(library.name(), library) != null && !mayReplace) {
+            // Snapshots have the order of acceptance, so that a library needs no more heap to load again than it had.
+            if (libraries.remove(library.name()) != null && !mayReplace) {
                 throw CommandException.error("Library " + library.name() + " already exists");
             }
+            libraries.put(library.name(), library);
         }
         var byFunction = new LinkedHashMap<String, FunctionLibrary>();
         for (var library : libraries.values()) {

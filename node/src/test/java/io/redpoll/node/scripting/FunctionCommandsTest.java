@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FunctionCommandsTest {
@@ -69,6 +70,20 @@ class FunctionCommandsTest {
                 > FUNCTION FLUSH
                 < +OK
                 """.formatted(library));
+    }
+
+    /// The order of the list is that of snapshots.
+    @Test
+    void replacedLibraryComesAfterTheOthers() throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port())) {
+            for (var name : List.of("first", "second", "first")) {
+                client.ask("FUNCTION LOAD REPLACE \"#!lua name=%s\\nredis.register_function('%1$s', function() end)\""
+                        .formatted(name));
+            }
+            var list = client.ask("FUNCTION LIST");
+            assertTrue(list.indexOf("second") < list.indexOf("first") && list.contains("second"), list);
+        }
     }
 
     @Test
