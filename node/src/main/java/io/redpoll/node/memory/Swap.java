@@ -28,7 +28,7 @@ public final class Swap {
 
     public static final Swap PROCESS = new Swap();
 
-    /// A running node swaps if it would come this close to its limit.
+    /// The process swaps if it would come this close to its limit.
     private static final long MARGIN_BYTES = 12 << 20;
 
     /// What is left on the disk for the append-only file.
@@ -37,12 +37,18 @@ public final class Swap {
     /// Half of the mappings that Linux allows by default (`vm.max_map_count`). The JVM needs some, too.
     private static final int FILES_MAX = 32_000;
 
+    /// The kernel cannot free its objects for a file, nor the page tables, and they count towards the limit.
+    private static final long KERNEL_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 32;
+
+    private static final long KERNEL_BYTES_OF_FILE = 2 << 10;
+    private static final long BYTES_FOR_PAGE_TABLE_BYTE = AddressSpace.PAGE_BYTES / Long.BYTES;
+
     /// The files of these count towards the memory limit.
     private static final Set<String> MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
 
     /// @param directory where the files are created
     /// @param reservedBytes all memory of the allocator, including the files
-    /// @param acceptedBytes how much memory the allocator may take, whatever the rest of the process uses
+    /// @param acceptedBytes up to this size of the allocator, a load leaves no room for later clients
     public record Settings(Supplier<Path> directory, LongSupplier reservedBytes, long acceptedBytes) {}
 
     private final Set<Long> addresses = ConcurrentHashMap.newKeySet();
@@ -50,6 +56,10 @@ public final class Swap {
     private volatile @Nullable Settings settings;
     private volatile boolean isLoading;
     private volatile boolean hasFailed;
+
+    /// How large the allocator may become in this load. The measured size of the process is not enough, because it
+    /// lacks the pages that are allocated now and filled later, such as the spare room of strings.
+    private volatile long loadBytesMax;
 
     private Swap() {}
 
@@ -60,6 +70,8 @@ public final class Swap {
 
     /// A load begins to swap earlier, which leaves room for the clients that come afterwards.
     public void setLoading(boolean is) {
+        var now = settings;
+        loadBytesMax = now == null ? 0 : unswappedBytes(now) + roomForLoadBytes();
         hasFailed = false;
         isLoading = is;
     }
@@ -90,11 +102,22 @@ public final class Swap {
         if (now == null) {
             return false;
         }
-        var ceiling = MemoryCeiling.PROCESS;
-        boolean isShort = isLoading
-                ? !ceiling.hasRoom(bytes + ceiling.bytes() / 16)
-                : MemoryCeiling.isAboveLimitWith(bytes + MARGIN_BYTES);
-        return isShort && now.reservedBytes().getAsLong() - bytes() + bytes > now.acceptedBytes();
+        if (MemoryCeiling.isAboveLimitWith(bytes + MARGIN_BYTES)) {
+            return true;
+        }
+        if (!isLoading) {
+            return false;
+        }
+        long unswappedBytes = unswappedBytes(now) + bytes;
+        return unswappedBytes > now.acceptedBytes() && (unswappedBytes > loadBytesMax || roomForLoadBytes() < bytes);
+    }
+
+    private long unswappedBytes(Settings now) {
+        return now.reservedBytes().getAsLong() - bytes();
+    }
+
+    private static long roomForLoadBytes() {
+        return MemoryCeiling.PROCESS.roomBytes() - MemoryCeiling.PROCESS.bytes() / 16;
     }
 
     /// Replaces unused pages by a file, if the disk has room.
@@ -133,9 +156,11 @@ public final class Swap {
     }
 
     private boolean hasRoom(Path directory, long bytes) {
+        long kernelBytes = addresses.size() * KERNEL_BYTES_OF_FILE + (bytes() + bytes) / BYTES_FOR_PAGE_TABLE_BYTE;
         try {
             var store = Files.getFileStore(directory);
             return addresses.size() < FILES_MAX
+                    && kernelBytes <= KERNEL_BYTES_MAX
                     && !MEMORY_FILE_SYSTEMS.contains(store.type())
                     && store.getUsableSpace() >= bytes + DISK_BYTES_MIN
                     && Files.isWritable(directory);

@@ -1,6 +1,7 @@
 package io.redpoll.node.recovery;
 
 import static io.redpoll.testing.Need.PROCESS;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -125,6 +126,40 @@ class LimitedReplayTest {
 
             Await.info(client, "memory", "allocator_swapped:0");
             assertEquals(":1000001", client.ask("SETRANGE k 1000000 x"));
+        }
+    }
+
+    @Test
+    void loadLeavesMemoryForTheSpareRoomOfStrings() throws IOException {
+        try (var master = new NodeProcess(directory, "--appendonly", "yes", "--appendfsync", "always");
+                var client = new RespClient(master.port)) {
+            for (int offset : new int[] {1_000_000, 1_048_600, 1_500_000}) {
+                client.ask("EVAL \"for i = 1, 400 do redis.call('SETRANGE', i, ARGV[1], 'x') end\" 0 " + offset);
+            }
+        }
+        try (var master = NodeProcess.limitedTo(2 * LIMIT_MIB, directory, "--appendonly", "yes");
+                var client = new RespClient(master.port)) {
+            assertEquals(":1500001", client.ask("STRLEN 400"));
+            assertTrue(master.peakMib() < 2 * LIMIT_MIB, master.peakMib() + " MiB");
+        }
+    }
+
+    @Test
+    void replicaDoesNotCopyAValueForARecordOfItsOwn(@TempDir Path other) throws IOException {
+        try (var master = new NodeProcess(directory);
+                var replica = NodeProcess.limitedTo(3 * LIMIT_MIB, other, "--replicaof", "127.0.0.1 " + master.port);
+                var writer = new RespClient(master.port);
+                var reader = new RespClient(replica.port)) {
+            Await.info(reader, "replication", "master_link_status:up");
+            int bytes = 180 << 20;
+            writer.sendRaw(("*5\r\n$3\r\nSET\r\n$1\r\nk\r\n$" + bytes + "\r\n").getBytes(US_ASCII));
+            writer.sendRaw(new byte[bytes]);
+            writer.sendRaw("\r\n$2\r\nEX\r\n$4\r\n1000\r\n".getBytes(US_ASCII));
+            assertEquals("+OK", writer.read());
+
+            Await.until(
+                    "the replica has the value", () -> reader.ask("STRLEN k").equals(":" + bytes));
+            assertTrue(replica.peakMib() < 3 * LIMIT_MIB, replica.peakMib() + " MiB");
         }
     }
 
