@@ -72,6 +72,9 @@ public final class AofRollback {
                 disk.copy(config.path().resolve(entry.name()), from, Long.MAX_VALUE, out);
             }
             out.sync();
+        } catch (IOException e) {
+            disk.delete(fresh);
+            throw e;
         }
         disk.rename(fresh, saved);
         disk.syncDirectory(config.directory());
