@@ -84,7 +84,7 @@ public final class Follower {
 
         Resynchronization resynchronize(Welcome welcome, EpochTable history) throws IOException;
 
-        /// Appends records to the journal and applies them. Keeps the parts of a record until it is complete.
+        /// Applies records and appends them to the journal. Keeps the parts of a record until it is complete.
         ///
         /// @throws IllegalArgumentException if they do not continue the journal
         /// @throws IllegalStateException if a record cannot be applied

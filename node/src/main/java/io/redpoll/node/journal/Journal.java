@@ -243,10 +243,7 @@ public final class Journal implements AutoCloseable {
     /// @throws IllegalArgumentException if `offset` is not the journal's end, or if the bytes are not whole frames;
     ///     nothing was appended
     public long appendFrames(long offset, long address, long length) {
-        if (offset != end()) {
-            throw new IllegalArgumentException(
-                    "frames for position %d, the journal ends at %d".formatted(offset, end()));
-        }
+        requireEnd(offset);
         requireFrames(address, length);
         if (!isCopy) {
             isCopy = true;
@@ -265,6 +262,14 @@ public final class Journal implements AutoCloseable {
             done += group;
         }
         return offset + length;
+    }
+
+    /// @throws IllegalArgumentException if frames for this position cannot be appended
+    public void requireEnd(long offset) {
+        if (offset != end()) {
+            throw new IllegalArgumentException(
+                    "frames for position %d, the journal ends at %d".formatted(offset, end()));
+        }
     }
 
     /// Whether the latest records have come from a leader, and not from clients of this node.

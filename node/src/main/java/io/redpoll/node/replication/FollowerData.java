@@ -108,37 +108,27 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         check(buffer.address(), buffer.size());
         throttle.await(2L * buffer.size()); // for the journal and for the data
         LoadLimit.requireReplicaRoom(2L * buffer.size());
-        try {
-            appendAndApply(offset);
-        } catch (IllegalStateException e) {
-            if (data.keyspace().loadLimit().isExceeded()) {
-                removeFromFile(offset, e);
-            }
-            throw e;
-        }
+        data.journal().requireEnd(offset);
+        applyAndAppend(offset);
     }
 
-    /// Undoes the records from this position on, because the node could not start with them.
-    private void removeFromFile(long offset, IllegalStateException cause) {
-        buffer.clear();
-        try {
-            cutTo(offset);
-        } catch (IOException e) {
-            cause.addSuppressed(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private void appendAndApply(long offset) {
+    /// Records for which there is no memory stay out of the journal, because the node could not start with them.
+    /// Records that fail for another reason are kept, because a newer version may be able to apply them.
+    private void applyAndAppend(long offset) {
+        var limit = data.keyspace().loadLimit();
         data.cuts().beginApplying();
-        data.keyspace().loadLimit().beginReplication();
+        limit.beginReplication();
         try {
-            data.journal().appendFrames(offset, buffer.address(), buffer.size());
             apply(buffer.address(), buffer.size());
         } finally {
-            data.keyspace().loadLimit().endReplication();
-            data.cuts().endApplying();
+            limit.endReplication();
+            try {
+                if (!limit.isExceeded()) {
+                    data.journal().appendFrames(offset, buffer.address(), buffer.size());
+                }
+            } finally {
+                data.cuts().endApplying();
+            }
         }
         buffer.clear();
     }
@@ -168,6 +158,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
                     applier.apply(Frame.db(frame), Frame.payload(frame), Frame.length(frame));
                 }
             }
+            data.keyspace().loadLimit().require(length); // for the journal
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
             data.recovery().writeIsMissing();
             throw new IllegalStateException(e);

@@ -91,8 +91,9 @@ public final class LoadLimit {
         return true;
     }
 
-    /// Stops a running load if this many more bytes do not fit. From any thread, while the data is consistent.
-    void require(long bytes) {
+    /// Stops a load or the replication if this many more bytes do not fit. From any thread, while the data is
+    /// consistent.
+    public void require(long bytes) {
         if (isReplicating && (isExceeded || !awaitReplicaRoom(bytes))) {
             isExceeded = true;
             throw new ReplicaFullException();

@@ -3,6 +3,7 @@ package io.redpoll.node.replication;
 import static io.redpoll.node.replication.FakeLeader.command;
 import static io.redpoll.node.replication.FakeLeader.frame;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -194,6 +195,7 @@ class HostileMasterTest {
             var stream = master.next();
             assertEquals(START, client.info("master_repl_offset"));
             assertEquals("[$v, $nil]", client.ask("MGET k huge"));
+            assertFalse(node.log().contains("rolled back"), node.log());
 
             stream.welcome();
             stream.snapshot(huge, false, true);
