@@ -19,7 +19,8 @@ public final class LuaRun {
     /// The most values that a host function may have on the stack.
     static final int HOST_STACK_MAX = 8000;
 
-    /// How much a run may allocate to handle "not enough memory", before it must ask its quota again.
+    /// How much a run may allocate to handle "not enough memory", before its quota must agree again. Further refusals
+    /// do not renew it, because the run may keep what it allocates where [LiveMemory] does not find it.
     private static final int AFTER_REFUSAL_BYTES = 16 << 10;
 
     private final LuaTable globals;
@@ -55,6 +56,9 @@ public final class LuaRun {
     private long memoryMark;
 
     private @Nullable MemoryQuota quota;
+
+    /// Whether memory was refused since the quota last agreed.
+    private boolean wasRefused;
 
     public LuaRun(LuaTable globals) {
         this(globals, MEMORY_MAX);
@@ -220,6 +224,8 @@ public final class LuaRun {
             memoryMark = doubled;
             return;
         }
+        long allowedBytes =
+                wasRefused ? Math.clamp(memoryMark - memory + wanted, 0, AFTER_REFUSAL_BYTES) : AFTER_REFUSAL_BYTES;
         calls.subList(callDepth, calls.size()).clear(); // an ended call still refers to its coroutine
         long live = LiveMemory.of(this) + held + Math.max(wanted, 0);
         unreachableBytes += Math.max(0, memory - live);
@@ -229,14 +235,17 @@ public final class LuaRun {
                 : memory + Math.max(memory / 4, Math.min(memoryMax, MEMORY_MAX) / 32);
         if (memory > memoryMax || !tryResizeQuota(nextMark, wanted)) {
             memory -= wanted;
-            memoryMark = Math.min(memoryMark, quota == null ? memoryMax : memory + AFTER_REFUSAL_BYTES);
+            memoryMark = Math.min(memoryMark, quota == null ? memoryMax : memory + allowedBytes);
+            wasRefused = true;
             throw LuaError.ofMemory();
         }
         memoryMark = nextMark;
     }
 
     private boolean tryResizeQuota(long bytes, long wanted) {
-        return quota == null || quota.tryResize(bytes, bytes - memory + wanted);
+        boolean isGranted = quota == null || quota.tryResize(bytes, bytes - memory + wanted);
+        wasRefused &= !isGranted;
+        return isGranted;
     }
 
     /// Counts bytes that only Java variables refer to while a host function calls back into the script; negative when

@@ -291,6 +291,22 @@ class LimitedProcessTest {
         assertEquals("-ERR library l uses too much memory: load it again", client.ask("FCALL f 0"));
     }
 
+    /// The running function sees only the end of the list that it extends.
+    @Test
+    void refusedAllocationsDoNotRenewTheMemoryOfAScript() throws IOException {
+        int limit = 8_000_000;
+        assertEquals("+OK", client.ask("CONFIG SET script-memory-limit " + limit));
+        client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal head = {} local tail = head"
+                + " local function add() tail[1] = {false, string.rep('x', 8000)} tail = tail[1] end"
+                + " redis.register_function('keep', function() return #head end)"
+                + " redis.register_function('fill', function() repeat pcall(string.rep, 'x', " + (limit - 100) + ")"
+                + " until not pcall(add) return 1 end)\"");
+
+        var reply = client.ask("FCALL fill 0");
+
+        assertTrue(reply.equals(":1") || reply.startsWith("-ERR not enough memory"), reply);
+    }
+
     @Test
     void firstLineOfAScriptHasALimitedNumberOfWords() throws IOException {
         var reply = client.ask("EVAL \"#!lua" + " flags=no-writes".repeat(300) + "\\nreturn 1\" 0");
