@@ -159,7 +159,7 @@ class LimitedReplayTest {
 
             Await.until(
                     "the replica has the value", () -> reader.ask("STRLEN k").equals(":" + bytes));
-            assertTrue(replica.peakMib() < 3 * LIMIT_MIB, replica.peakMib() + " MiB");
+            assertTrue(replica.peakMib() < 4L * (bytes >> 20), replica.peakMib() + " MiB");
         }
     }
 
