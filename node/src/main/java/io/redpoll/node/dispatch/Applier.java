@@ -385,6 +385,10 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             throw new IllegalStateException("a record's '" + command.name + "' fails: " + e.getMessage(), e);
         } finally {
             session.reply().clear();
+            if (call.count() > ARGUMENTS_KEPT_MAX) {
+                positions.clear();
+                access.forgetSources();
+            }
         }
     }
 

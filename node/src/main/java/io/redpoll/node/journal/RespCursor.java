@@ -14,6 +14,9 @@ final class RespCursor {
     /// The bytes are not a command; [#wrongAt()] says where.
     static final long MALFORMED = -2;
 
+    /// Slices for more arguments than this are not kept for a shorter command.
+    private static final int REUSED_MAX = 16_384;
+
     private final long address;
     private final long limit;
     private final int keptMax;
@@ -46,6 +49,9 @@ final class RespCursor {
             return malformed(from);
         }
         count = (int) number;
+        if (arguments.length > Math.max(count, REUSED_MAX)) {
+            arguments = Arrays.copyOf(arguments, Math.max(count, REUSED_MAX));
+        }
         for (int i = 0; i < count; i++) {
             long header = at;
             at = header(at, '$');

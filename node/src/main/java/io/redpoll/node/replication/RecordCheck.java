@@ -4,6 +4,7 @@ import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -12,6 +13,11 @@ import java.util.function.BooleanSupplier;
 /// Checks a record of the master before it enters the journal. The append-only file gets its bytes unchanged, and
 /// the node does not start if they are anything but known writes. Used by one thread.
 final class RecordCheck {
+    /// The heap that an argument needs in a replay, which is more than in the stream.
+    private static final long ARGUMENT_BYTES = 64;
+
+    private static final int UNCHECKED_ARGUMENTS_MAX = 16_384;
+
     private final int databases;
     private final BooleanSupplier hasFile;
     private final CommandFinder finder;
@@ -55,6 +61,10 @@ final class RecordCheck {
         if (!command.isJournalled() || !command.accepts(requests.arguments(0))) {
             throw new IllegalStateException(
                     "a record holds the unknown write '" + argument(0).begin(64) + "'");
+        }
+        int arguments = requests.arguments(0);
+        if (arguments > UNCHECKED_ARGUMENTS_MAX && !MeasuredHeap.hasRoom(ARGUMENT_BYTES * arguments)) {
+            throw new IllegalStateException("a record has too many arguments for the heap");
         }
         if (!command.isWrite && command.name.equals("select")) {
             long database = argument(1).isLong() ? argument(1).toLong() : -1;
