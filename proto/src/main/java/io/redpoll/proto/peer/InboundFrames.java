@@ -6,11 +6,8 @@ import io.netty.buffer.UnpooledDirectByteBuf;
 import io.netty.buffer.UnpooledHeapByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelPipeline;
-import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /// Gives gRPC each HTTP/2 frame in a buffer of its own, which is charged until gRPC releases it. Otherwise one byte of
 /// an incomplete message could keep a whole read buffer. Runs on the connection's event loop.
@@ -34,7 +31,7 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private static final int AVERAGE_BYTES_MIN = 4 << 10;
 
-    /// For each frame of a failed call, gRPC queues a task with a longer error text, until the first such task has run.
+    /// gRPC may queue a task for each frame, and these tasks are not charged.
     static final int FRAMES_AT_ONCE_MAX = 32;
 
     private final PeerMemory.Usage usage;
@@ -46,7 +43,6 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private final AtomicBoolean isPaused = new AtomicBoolean();
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
-    private @Nullable ChannelPipeline pipeline;
     private boolean hasPreface;
     private int framesSinceYield;
     private long queuedHeapBytes;
@@ -59,7 +55,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer, boolean yieldsToTasks) {
         this.usage = usage;
         this.yieldsToTasks = yieldsToTasks;
-        this.streams = new InboundStreams(usage, isPeerServer, this::hasStream);
+        this.streams = new InboundStreams(usage, isPeerServer);
         this.hasPreface = isPeerServer;
     }
 
@@ -69,16 +65,6 @@ final class InboundFrames extends ChannelDuplexHandler {
     ///     wait for them are lost if the connection ends
     static InboundFrames fromServer(PeerMemory.Usage usage, boolean yieldsToTasks) {
         return new InboundFrames(usage, true, yieldsToTasks);
-    }
-
-    @Override
-    public void handlerAdded(ChannelHandlerContext context) {
-        pipeline = context.pipeline();
-    }
-
-    private boolean hasStream(int id) {
-        var http2 = pipeline == null ? null : pipeline.get(Http2ConnectionHandler.class);
-        return http2 != null && http2.connection().stream(id) != null;
     }
 
     @Override

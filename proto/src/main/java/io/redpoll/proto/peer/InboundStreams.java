@@ -2,11 +2,8 @@ package io.redpoll.proto.peer;
 
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.IntPredicate;
 
 /// Follows the HTTP/2 streams that a peer opens, and charges each until both sides have ended it. A stream that gRPC
 /// refuses for its headers never becomes a call, so it stays charged until the connection ends.
@@ -26,10 +23,6 @@ final class InboundStreams {
 
     private final PeerMemory.Usage usage;
     private final boolean isPeerServer;
-    private final IntPredicate isOwnStreamOpen;
-
-    /// The streams of this side's calls for which a server has sent its headers.
-    private final Set<Integer> answered = new HashSet<>();
 
     /// The streams that the peer has not ended, by ID, each with the task that ends one side.
     private final Map<Integer, Runnable> open = new HashMap<>();
@@ -37,9 +30,7 @@ final class InboundStreams {
     private int lastId;
     private Runnable endLast = () -> {};
 
-    /// @param isOwnStreamOpen whether this side has a stream with the given ID; asked only if the peer is a server
-    InboundStreams(PeerMemory.Usage usage, boolean isPeerServer, IntPredicate isOwnStreamOpen) {
-        this.isOwnStreamOpen = isOwnStreamOpen;
+    InboundStreams(PeerMemory.Usage usage, boolean isPeerServer) {
         this.usage = usage;
         this.isPeerServer = isPeerServer;
     }
@@ -55,15 +46,14 @@ final class InboundStreams {
 
     /// Notes the frame whose header is at the reader index, without consuming it.
     ///
-    /// @return false if gRPC never sends it: its servers open no streams and send headers once, and its clients
-    ///     send no trailers
+    /// @return false if gRPC never sends it: its servers open no streams, and its clients send no trailers
     boolean tryNote(ByteBuf frame) {
         int at = frame.readerIndex();
         int type = frame.getByte(at + TYPE_AT);
         int id = frame.getInt(at + STREAM_AT) & Integer.MAX_VALUE;
         boolean isLast = (type == DATA || type == HEADERS) && (frame.getByte(at + FLAGS_AT) & END_STREAM) != 0;
         if (isPeerServer) {
-            return type == HEADERS ? id % 2 == 1 && (isLast || isFirstAnswer(id)) : type != PUSH_PROMISE;
+            return type == HEADERS ? id % 2 == 1 : type != PUSH_PROMISE;
         }
         if (type == HEADERS) {
             if (id <= lastId) {
@@ -76,12 +66,6 @@ final class InboundStreams {
             endSide.run();
         }
         return true;
-    }
-
-    /// After invalid headers, gRPC would append all further ones to the text of its error.
-    private boolean isFirstAnswer(int id) {
-        answered.removeIf(earlier -> !isOwnStreamOpen.test(earlier));
-        return answered.add(id);
     }
 
     private void begin(int id) {

@@ -123,7 +123,17 @@ public final class PeerChannels {
         if (isBounded) {
             socket.pipeline().addLast(new FramesAfterUpgrade(request.equals(PeerServer.REPLICATION_REQUEST)));
         }
+        socket.pipeline().addLast(new ResponsesAfterUpgrade());
         return socket;
+    }
+
+    /// gRPC adds its handler when it learns that the connection is active.
+    private static final class ResponsesAfterUpgrade extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+            context.fireChannelActive();
+            ResponseCheck.install(context);
+        }
     }
 
     /// Begins to charge the buffers of a connection when it has switched to HTTP/2.

@@ -16,10 +16,9 @@ class InboundStreamsTest {
     private static final int DATA = 0;
     private static final int HEADERS = 1;
     private static final int PUSH_PROMISE = 5;
-    private static final int END_STREAM = 1;
 
     private final PeerMemory.Usage usage = new PeerMemory(512 << 10).open(true, () -> {});
-    private final InboundStreams ofClient = new InboundStreams(usage, false, id -> false);
+    private final InboundStreams ofClient = new InboundStreams(usage, false);
 
     @AfterEach
     void close() {
@@ -52,20 +51,10 @@ class InboundStreamsTest {
 
     @Test
     void serverMayNotOpenAStream() {
-        var ofServer = new InboundStreams(usage, true, id -> true);
+        var ofServer = new InboundStreams(usage, true);
 
         assertTrue(ofServer.tryNote(frame(HEADERS, 0, 1)));
         assertFalse(ofServer.tryNote(frame(HEADERS, 0, 2)));
         assertFalse(ofServer.tryNote(frame(PUSH_PROMISE, 0, 1)));
-    }
-
-    @Test
-    void serverMaySendHeadersOnlyOnceAndThenTrailers() {
-        var ofServer = new InboundStreams(usage, true, id -> true);
-
-        assertTrue(ofServer.tryNote(frame(HEADERS, 0, 3)));
-        assertTrue(ofServer.tryNote(frame(HEADERS, 0, 1)));
-        assertTrue(ofServer.tryNote(frame(HEADERS, END_STREAM, 1)));
-        assertFalse(ofServer.tryNote(frame(HEADERS, 0, 3)));
     }
 }

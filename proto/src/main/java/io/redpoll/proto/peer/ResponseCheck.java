@@ -1,0 +1,84 @@
+package io.redpoll.proto.peer;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
+
+/// Closes an outgoing connection if a response is not gRPC. Runs on the connection's event loop.
+///
+/// gRPC would append each further frame of such a response to the text of its error, and queue a copy of that text.
+final class ResponseCheck extends Http2FrameListenerDecorator {
+    private static final AsciiString STATUS = AsciiString.of(":status");
+    private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
+
+    private final ChannelHandlerContext beforeGrpc;
+    private final Http2Connection connection;
+
+    /// Set on the streams whose response has begun with valid headers.
+    private final Http2Connection.PropertyKey answered;
+
+    private ResponseCheck(ChannelHandlerContext beforeGrpc, Http2ConnectionHandler grpc) {
+        super(grpc.decoder().frameListener());
+        this.beforeGrpc = beforeGrpc;
+        this.connection = grpc.connection();
+        this.answered = connection.newKey();
+    }
+
+    /// Call it when gRPC has added its handler, and before that handler gets a frame.
+    ///
+    /// @param beforeGrpc closes the connection without gRPC's graceful shutdown
+    static void install(ChannelHandlerContext beforeGrpc) {
+        var grpc = beforeGrpc.pipeline().get(Http2ConnectionHandler.class);
+        if (grpc == null) {
+            beforeGrpc.close();
+        } else {
+            grpc.decoder().frameListener(new ResponseCheck(beforeGrpc, grpc));
+        }
+    }
+
+    /// Netty's decoder calls only this variant, also for frames without a priority.
+    @Override
+    public void onHeadersRead(
+            ChannelHandlerContext context,
+            int id,
+            Http2Headers headers,
+            int dependency,
+            short weight,
+            boolean isExclusive,
+            int padding,
+            boolean isLast)
+            throws Http2Exception {
+        if (!isLast) {
+            require(hasOnly(headers, STATUS, "200") && hasOnly(headers, CONTENT_TYPE, "application/grpc"));
+            require(connection.stream(id).setProperty(answered, true) == null);
+        }
+        super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
+    }
+
+    /// Of a repeated header, Netty reads the first value and gRPC the last.
+    private static boolean hasOnly(Http2Headers headers, AsciiString name, String value) {
+        var values = headers.getAll(name);
+        return values.size() == 1 && value.contentEquals(values.getFirst());
+    }
+
+    @Override
+    public int onDataRead(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean isLast)
+            throws Http2Exception {
+        require(connection.stream(id).getProperty(answered) != null);
+        return super.onDataRead(context, id, data, padding, isLast);
+    }
+
+    /// After a connection error, Netty discards all further input.
+    private void require(boolean isGrpc) throws Http2Exception {
+        if (!isGrpc) {
+            beforeGrpc.close();
+            throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "its response is not gRPC");
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.redpoll.proto.peer;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.grpc.StatusRuntimeException;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.redpoll.proto.rpc.GroupRequest;
+import io.redpoll.proto.rpc.PeersGrpc;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ResponseCheckTest {
+    private static final String GRPC = ":status=200 content-type=application/grpc";
+    private static final int PREFACE_BYTES = 24;
+    private static final int DATA = 0;
+    private static final int HEADERS = 1;
+    private static final int SETTINGS = 4;
+    private static final int END_HEADERS = 4;
+    private static final int STREAM = 3;
+
+    /// Semicolons separate the HEADERS frames.
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                ":status=404",
+                ":status=200 content-type=text/html",
+                GRPC + " content-type=text/html",
+                ":status=100 :status=404;:status=100",
+                ":status=100;" + GRPC
+            })
+    void responseThatIsNotGrpcEndsTheConnection(String headers) throws Exception {
+        assertRefused(PeerChannels.anonymous(), headers);
+    }
+
+    @Test
+    void channelsWithoutMemoryLimitsAreCheckedToo() throws Exception {
+        assertRefused(PeerChannels.anonymous().unbounded(), ":status=404");
+    }
+
+    private static void assertRefused(PeerChannels channels, String headers) throws Exception {
+        try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var server = new FutureTask<>(() -> respondUntilClosed(listener, headers));
+            Thread.ofVirtual().start(server);
+            var channel = channels.to("127.0.0.1", listener.getLocalPort()).build();
+            try {
+                var stub = PeersGrpc.newBlockingStub(channel).withDeadlineAfter(10, TimeUnit.SECONDS);
+                var failure =
+                        assertThrows(StatusRuntimeException.class, () -> stub.group(GroupRequest.getDefaultInstance()));
+
+                assertEquals("its response is not gRPC", PeerErrors.reason(failure));
+                server.get(10, TimeUnit.SECONDS);
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    private static byte[] respondUntilClosed(ServerSocket listener, String headers) throws IOException {
+        try (var socket = listener.accept()) {
+            var in = new DataInputStream(socket.getInputStream());
+            var out = socket.getOutputStream();
+            var request = new StringBuilder();
+            while (!request.toString().endsWith("UPGRADE\r\n")) {
+                request.append((char) in.readUnsignedByte());
+            }
+            out.write("+OK\r\n".getBytes(US_ASCII));
+            in.skipNBytes(PREFACE_BYTES);
+            out.write(frame(SETTINGS, 0, 0, new byte[0]));
+            int type;
+            do {
+                int lengthAndType = in.readInt();
+                type = lengthAndType & 0xff;
+                in.skipNBytes(5 + (lengthAndType >>> 8));
+            } while (type != HEADERS);
+            var response = new ByteArrayOutputStream();
+            for (var block : headers.isEmpty() ? new String[0] : headers.split(";", -1)) {
+                response.writeBytes(frame(HEADERS, END_HEADERS, STREAM, literals(block)));
+            }
+            response.writeBytes(frame(DATA, 0, STREAM, new byte[2_000]));
+            response.writeTo(out);
+            return in.readAllBytes();
+        }
+    }
+
+    /// Encodes `name=value` pairs without compression (RFC 7541, section 6.2.2).
+    private static byte[] literals(String block) {
+        var encoded = new ByteArrayOutputStream();
+        for (var header : block.split(" ", -1)) {
+            encoded.write(0);
+            for (var text : header.split("=", -1)) {
+                encoded.write(text.length());
+                encoded.writeBytes(text.getBytes(US_ASCII));
+            }
+        }
+        return encoded.toByteArray();
+    }
+
+    private static byte[] frame(int type, int flags, int stream, byte[] payload) {
+        return ByteBufUtil.getBytes(Unpooled.buffer()
+                .writeMedium(payload.length)
+                .writeByte(type)
+                .writeByte(flags)
+                .writeInt(stream)
+                .writeBytes(payload));
+    }
+}
