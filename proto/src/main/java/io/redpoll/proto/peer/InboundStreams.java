@@ -19,7 +19,11 @@ final class InboundStreams {
     private static final int HEADERS = 1;
     private static final int RST_STREAM = 3;
     private static final int PUSH_PROMISE = 5;
+    private static final int GOAWAY = 7;
     private static final int END_STREAM = 1;
+
+    /// gRPC keeps several copies of the text in a GOAWAY frame. Its own texts are a few words.
+    private static final int GOAWAY_BYTES_MAX = 512;
 
     private final PeerMemory.Usage usage;
     private final boolean isPeerServer;
@@ -52,6 +56,9 @@ final class InboundStreams {
         int type = frame.getByte(at + TYPE_AT);
         int id = frame.getInt(at + STREAM_AT) & Integer.MAX_VALUE;
         boolean isLast = (type == DATA || type == HEADERS) && (frame.getByte(at + FLAGS_AT) & END_STREAM) != 0;
+        if (type == GOAWAY && frame.getUnsignedMedium(at) > GOAWAY_BYTES_MAX) {
+            return false;
+        }
         if (isPeerServer) {
             return type == HEADERS ? id % 2 == 1 : type != PUSH_PROMISE;
         }

@@ -3,16 +3,20 @@ package io.redpoll.proto.peer;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 
-/// Closes an outgoing connection if a response is not gRPC. Runs on the connection's event loop.
+/// Closes an outgoing connection if a response is not gRPC, or if it has no calls left after GOAWAY. Runs on the
+/// connection's event loop.
 ///
 /// gRPC would append each further frame of such a response to the text of its error, and queue a copy of that text.
+/// After GOAWAY, it opens a new connection, and leaves it to the server to close the old one.
 final class ResponseCheck extends Http2FrameListenerDecorator {
     private static final AsciiString STATUS = AsciiString.of(":status");
     private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
@@ -38,7 +42,20 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
         if (grpc == null) {
             beforeGrpc.close();
         } else {
-            grpc.decoder().frameListener(new ResponseCheck(beforeGrpc, grpc));
+            var check = new ResponseCheck(beforeGrpc, grpc);
+            grpc.decoder().frameListener(check);
+            grpc.connection().addListener(new Http2ConnectionAdapter() {
+                @Override
+                public void onStreamClosed(Http2Stream stream) {
+                    check.closeIfDrained();
+                }
+
+                /// gRPC's listener has run before, and has started the calls that were queued.
+                @Override
+                public void onGoAwayReceived(int lastId, long error, ByteBuf text) {
+                    check.closeIfDrained();
+                }
+            });
         }
     }
 
@@ -72,6 +89,12 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
             throws Http2Exception {
         require(connection.stream(id).getProperty(answered) != null);
         return super.onDataRead(context, id, data, padding, isLast);
+    }
+
+    private void closeIfDrained() {
+        if (connection.goAwayReceived() && connection.numActiveStreams() == 0) {
+            beforeGrpc.close();
+        }
     }
 
     /// After a connection error, Netty discards all further input.

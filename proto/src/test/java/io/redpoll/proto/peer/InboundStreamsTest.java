@@ -16,6 +16,7 @@ class InboundStreamsTest {
     private static final int DATA = 0;
     private static final int HEADERS = 1;
     private static final int PUSH_PROMISE = 5;
+    private static final int GOAWAY = 7;
 
     private final PeerMemory.Usage usage = new PeerMemory(512 << 10).open(true, () -> {});
     private final InboundStreams ofClient = new InboundStreams(usage, false);
@@ -47,6 +48,14 @@ class InboundStreamsTest {
     void clientMayNotGoBackToALowerStream() {
         assertTrue(ofClient.tryNote(frame(HEADERS, 0, Integer.MAX_VALUE)));
         assertFalse(ofClient.tryNote(frame(HEADERS, 0, 1)));
+    }
+
+    @Test
+    void serverMayNotSendALongTextWithGoAway() {
+        var ofServer = new InboundStreams(usage, true);
+
+        assertTrue(ofServer.tryNote(frame(GOAWAY, 0, 0).setMedium(0, 100)));
+        assertFalse(ofServer.tryNote(frame(GOAWAY, 0, 0).setMedium(0, 16_000)));
     }
 
     @Test

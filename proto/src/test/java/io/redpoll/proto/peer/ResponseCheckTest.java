@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -14,6 +15,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.ByteBuffer;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,8 @@ class ResponseCheckTest {
     private static final int DATA = 0;
     private static final int HEADERS = 1;
     private static final int SETTINGS = 4;
+    private static final int GOAWAY = 7;
+    private static final int END_STREAM = 1;
     private static final int END_HEADERS = 4;
     private static final int STREAM = 3;
 
@@ -49,25 +53,59 @@ class ResponseCheckTest {
         assertRefused(PeerChannels.anonymous().unbounded(), ":status=404");
     }
 
+    @Test
+    void connectionIsClosedIfGoAwayRefusesItsOnlyCall() throws Exception {
+        failureAtServerThatWaitsForClose(PeerChannels.anonymous(), goAway(0));
+    }
+
+    @Test
+    void connectionIsClosedAfterTheLastCallThatGoAwayAllows() throws Exception {
+        var response = new ByteArrayOutputStream();
+        response.writeBytes(goAway(STREAM));
+        response.writeBytes(frame(HEADERS, END_HEADERS | END_STREAM, STREAM, literals(GRPC + " grpc-status=5")));
+
+        var failure = failureAtServerThatWaitsForClose(PeerChannels.anonymous(), response.toByteArray());
+
+        assertEquals(Status.Code.NOT_FOUND, failure.getStatus().getCode());
+    }
+
+    private static byte[] goAway(int lastStream) {
+        return frame(GOAWAY, 0, 0, ByteBuffer.allocate(8).putInt(lastStream).array());
+    }
+
     private static void assertRefused(PeerChannels channels, String headers) throws Exception {
+        var response = new ByteArrayOutputStream();
+        for (var block : headers.isEmpty() ? new String[0] : headers.split(";", -1)) {
+            response.writeBytes(frame(HEADERS, END_HEADERS, STREAM, literals(block)));
+        }
+        response.writeBytes(frame(DATA, 0, STREAM, new byte[2_000]));
+
+        var failure = failureAtServerThatWaitsForClose(channels, response.toByteArray());
+
+        assertEquals("its response is not gRPC", PeerErrors.reason(failure));
+    }
+
+    private static StatusRuntimeException failureAtServerThatWaitsForClose(PeerChannels channels, byte[] response)
+            throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            var server = new FutureTask<>(() -> respondUntilClosed(listener, headers));
+            var server = new FutureTask<>(() -> respondUntilClosed(listener, response));
             Thread.ofVirtual().start(server);
-            var channel = channels.to("127.0.0.1", listener.getLocalPort()).build();
+            var channel = channels.to("127.0.0.1", listener.getLocalPort())
+                    .disableRetry()
+                    .build();
             try {
                 var stub = PeersGrpc.newBlockingStub(channel).withDeadlineAfter(10, TimeUnit.SECONDS);
                 var failure =
                         assertThrows(StatusRuntimeException.class, () -> stub.group(GroupRequest.getDefaultInstance()));
-
-                assertEquals("its response is not gRPC", PeerErrors.reason(failure));
                 server.get(10, TimeUnit.SECONDS);
+                return failure;
             } finally {
                 channel.shutdownNow();
             }
         }
     }
 
-    private static byte[] respondUntilClosed(ServerSocket listener, String headers) throws IOException {
+    private static byte[] respondUntilClosed(ServerSocket listener, byte[] response) throws IOException {
         try (var socket = listener.accept()) {
             var in = new DataInputStream(socket.getInputStream());
             var out = socket.getOutputStream();
@@ -84,12 +122,7 @@ class ResponseCheckTest {
                 type = lengthAndType & 0xff;
                 in.skipNBytes(5 + (lengthAndType >>> 8));
             } while (type != HEADERS);
-            var response = new ByteArrayOutputStream();
-            for (var block : headers.isEmpty() ? new String[0] : headers.split(";", -1)) {
-                response.writeBytes(frame(HEADERS, END_HEADERS, STREAM, literals(block)));
-            }
-            response.writeBytes(frame(DATA, 0, STREAM, new byte[2_000]));
-            response.writeTo(out);
+            out.write(response);
             return in.readAllBytes();
         }
     }
