@@ -35,7 +35,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         group.move(() -> {
             var masters = ownMasters();
             for (var entry : masters) {
-                group.commitIn(leader.peers(), entry.toBuilder());
+                group.commitIn(leader.self(), entry.toBuilder());
             }
             group.startOutside(self.get().getId(), leader.peers());
             try {

@@ -563,12 +563,13 @@ public final class ControlGroup implements AutoCloseable {
         });
     }
 
-    /// Commits a change in a group of which this sentinel is not a member.
+    /// Commits a change in a group of which this sentinel is not a member. Its other members are strangers, so they are
+    /// asked only if one of them is named as the new leader.
     ///
     /// @throws IOException if the group did not answer, or has refused the change
-    public void commitIn(List<Peer> others, ControlEntry.Builder entry) throws IOException {
+    public void commitIn(Peer leader, ControlEntry.Builder entry) throws IOException {
         try (var client = new GroupClient(new RaftTransport(channels, timing.electionMsMax))) {
-            var outcome = parse(client.submit(others, entry).getMessage());
+            var outcome = parse(client.submit(List.of(leader), entry).getMessage());
             if (!outcome.getAccepted()) {
                 throw new IOException(outcome.getReason());
             }

@@ -6,9 +6,11 @@ import io.redpoll.proto.rpc.ControlEntry;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -47,6 +49,9 @@ final class GroupClient implements AutoCloseable {
 
     /// How long to wait for a member before asking who leads.
     private static final long WAIT_MS = 250;
+
+    /// How many addresses outside the given members one request may try, because a reply can name any leader.
+    static final int UNKNOWN_LEADERS_MAX = 3;
 
     private static final long PAUSE_MS_MAX = 200;
     private static final long EMPTY_ENTRY_PERIOD_MS = 1_000;
@@ -139,6 +144,8 @@ final class GroupClient implements AutoCloseable {
         /// Why the last attempt at a member has failed.
         private final Map<RaftPeerId, String> failures = new LinkedHashMap<>();
 
+        private final Set<Peer> unknownLeaders = new HashSet<>();
+
         /// The leader according to the last reply; null if it has named none.
         private @Nullable RaftPeerId suggested;
 
@@ -230,6 +237,10 @@ final class GroupClient implements AutoCloseable {
                         suggested = leader.getId();
                         // The addresses in the log may be older than those that the caller knows.
                         if (members.stream().map(Peer::raftId).noneMatch(leader.getId()::equals)) {
+                            unknownLeaders.add(Peer.of(leader));
+                            if (unknownLeaders.size() > UNKNOWN_LEADERS_MAX) {
+                                throw new IOException("the sentinels have named too many unknown leaders");
+                            }
                             transport.addRaftPeers(List.of(leader));
                         }
                     }

@@ -117,7 +117,7 @@ class ControlGroupTest {
                 assertEquals(1, requests.incrementAndGet(), "requests");
                 assertDoesNotThrow(() -> Thread.sleep(1_200));
             };
-            proposer.group.commitIn(List.of(SELF.founder()), joining("a"));
+            proposer.group.commitIn(SELF.founder(), joining("a"));
             assertEquals(1, leader.group.state().sentinels().size());
         }
     }
