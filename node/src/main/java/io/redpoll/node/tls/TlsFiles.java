@@ -11,7 +11,6 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.util.ReferenceCountUtil;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.proto.process.HeapBudget;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -23,7 +22,6 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.Signature;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECKey;
 import java.security.spec.MGF1ParameterSpec;
@@ -54,7 +52,7 @@ final class TlsFiles {
     private static final int BORINGSSL_CURVE_BITS_MAX = 384;
 
     static {
-        NestedParametersLimit.install();
+        BoundedCertificateFactory.install();
     }
 
     private TlsFiles() {}
@@ -135,8 +133,7 @@ final class TlsFiles {
         var certificates = new ArrayList<X509Certificate>();
         try (var pem = new PemFile(file, "CERTIFICATE")) {
             for (var block = pem.readPemObject(); block != null; block = pem.readPemObject()) {
-                certificates.add((X509Certificate) CertificateFactory.getInstance("X.509")
-                        .generateCertificate(new ByteArrayInputStream(block.getContent())));
+                certificates.add(BoundedCertificateFactory.parseTrusted(block.getContent()));
             }
         }
         if (certificates.isEmpty()) {

@@ -1,0 +1,109 @@
+package io.redpoll.node.tls;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.security.Provider;
+import java.security.Security;
+import java.security.cert.CRL;
+import java.security.cert.CRLException;
+import java.security.cert.CertPath;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateFactorySpi;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import org.bouncycastle.util.encoders.DecoderException;
+import org.bouncycastle.util.io.pem.PemReader;
+
+/// Checks the [shape][CertificateShape] of each certificate of a peer before the JDK parses it, and returns a
+/// [CompactCertificate]. Leaves all other work to the JDK. Safe for any thread.
+///
+/// A trust manager would be too late. But the JDK's TLS and Netty's BoringSSL both ask the first provider for a
+/// factory,
+/// and give it each certificate in a `ByteArrayInputStream` of its own.
+final class BoundedCertificateFactory extends CertificateFactorySpi {
+    private static final String TYPE = "X.509";
+    private static final Provider JDK = Security.getProvider("SUN");
+
+    /// Applies the limits to the whole process. Further calls have no effect.
+    static void install() {
+        Security.insertProviderAt(new FirstProvider(), 1);
+    }
+
+    /// Parses a certificate without any limit.
+    static X509Certificate parseTrusted(byte[] encoded) throws CertificateException {
+        return (X509Certificate) jdk().generateCertificate(new ByteArrayInputStream(encoded));
+    }
+
+    private static CertificateFactory jdk() {
+        try {
+            return CertificateFactory.getInstance(TYPE, JDK);
+        } catch (CertificateException missing) {
+            throw new AssertionError(missing);
+        }
+    }
+
+    @Override
+    public Certificate engineGenerateCertificate(InputStream in) throws CertificateException {
+        if (!(in instanceof ByteArrayInputStream received)) {
+            return jdk().generateCertificate(in); // a file
+        }
+        var encoded = withoutPem(received.readAllBytes());
+        CertificateShape.check(encoded);
+        return new CompactCertificate(parseTrusted(encoded).getEncoded());
+    }
+
+    /// Netty passes a certificate of its own as PEM, and so could a peer.
+    private static byte[] withoutPem(byte[] received) throws CertificateException {
+        if (received.length == 0 || received[0] != '-') {
+            return received;
+        }
+        try (var pem = new PemReader(new StringReader(new String(received, StandardCharsets.US_ASCII)))) {
+            var block = pem.readPemObject();
+            return block == null ? received : block.getContent();
+        } catch (IOException | DecoderException invalid) {
+            throw new CertificateException(invalid);
+        }
+    }
+
+    @Override
+    public Collection<? extends Certificate> engineGenerateCertificates(InputStream in) throws CertificateException {
+        return jdk().generateCertificates(in);
+    }
+
+    @Override
+    public CertPath engineGenerateCertPath(List<? extends Certificate> certificates) throws CertificateException {
+        return jdk().generateCertPath(certificates);
+    }
+
+    @Override
+    public CRL engineGenerateCRL(InputStream in) throws CRLException {
+        return jdk().generateCRL(in);
+    }
+
+    @Override
+    public Collection<? extends CRL> engineGenerateCRLs(InputStream in) throws CRLException {
+        return jdk().generateCRLs(in);
+    }
+
+    private static final class FirstProvider extends Provider {
+        private static final long serialVersionUID = 1;
+
+        FirstProvider() {
+            super("RedpollCertificates", "1", "limits the certificates of peers");
+            var name = BoundedCertificateFactory.class.getName();
+            putService(new Service(this, "CertificateFactory", TYPE, name, List.of(), Map.of()) {
+                @Override
+                public Object newInstance(Object unused) {
+                    return new BoundedCertificateFactory();
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package io.redpoll.node.tls;
+
+import java.security.cert.CertificateException;
+
+/// Limits the depth and the number of the DER elements in a certificate (X.690), without parsing their values.
+///
+/// The JDK has no such limits. Algorithms can have algorithms as parameters, and it needs quadratic memory or
+/// exponential time for them. If an element is malformed, the check skips the rest of its parent, because the JDK
+/// cannot
+/// read beyond it either.
+final class CertificateShape {
+    /// The deepest real element, the hash of the mask function of an RSA-PSS key, is at level 9.
+    static final int DEPTH_MAX = 10;
+
+    /// The JDK parses no algorithms in the values of extensions, which are deeper.
+    static final int EXTENSION_DEPTH_MAX = 24;
+
+    /// A usual certificate has about 100, and one more for each host name.
+    static final int ELEMENTS_MAX = 2_000;
+
+    private static final int OCTET_STRING = 0x04;
+    private static final int SEQUENCE = 0x30;
+    private static final int CONSTRUCTED = 0x20;
+    private static final int CONTEXT_SPECIFIC = 0x80;
+    private static final int INDEFINITE_LENGTH = 0x80;
+    private static final int LENGTH_BYTES_MAX = 4;
+
+    /// The level of the value of an extension.
+    private static final int EXTENSION_DEPTH = 6;
+
+    private final byte[] encoded;
+    private int elementCount;
+
+    private CertificateShape(byte[] encoded) {
+        this.encoded = encoded;
+    }
+
+    /// @throws CertificateException if the certificate exceeds a limit, or is PEM or BER, which could hide elements
+    static void check(byte[] encoded) throws CertificateException {
+        if (encoded.length == 0 || encoded[0] != SEQUENCE) {
+            throw new CertificateException("the certificate is not DER");
+        }
+        new CertificateShape(encoded).checkElements(0, encoded.length, 1, DEPTH_MAX);
+    }
+
+    private void checkElements(int start, int end, int depth, int depthMax) throws CertificateException {
+        int at = start;
+        while (end - at >= 2) {
+            int tag = encoded[at++] & 0xff;
+            long length = encoded[at++] & 0xff;
+            if (length == INDEFINITE_LENGTH && (tag & CONSTRUCTED) != 0) {
+                throw new CertificateException("the certificate is not DER");
+            }
+            if (length >= INDEFINITE_LENGTH) {
+                int lengthBytes = (int) length - INDEFINITE_LENGTH;
+                if (lengthBytes > Math.min(LENGTH_BYTES_MAX, end - at)) {
+                    return;
+                }
+                length = 0;
+                for (int i = 0; i < lengthBytes; i++) {
+                    length = length << 8 | (encoded[at++] & 0xff);
+                }
+            }
+            if (length > end - at) {
+                return;
+            }
+            if (depth > depthMax) {
+                throw new CertificateException("the certificate is nested too deeply");
+            }
+            if (++elementCount > ELEMENTS_MAX) {
+                throw new CertificateException("the certificate has more than " + ELEMENTS_MAX + " elements");
+            }
+            checkContent(tag, at, at + (int) length, depth, depthMax);
+            at += (int) length;
+        }
+    }
+
+    private void checkContent(int tag, int start, int end, int depth, int depthMax) throws CertificateException {
+        // In the parameters of algorithms, the JDK also descends into tagged elements that claim to be primitive.
+        boolean isParameter = depthMax == DEPTH_MAX && (tag & CONTEXT_SPECIFIC) != 0;
+        if ((tag & CONSTRUCTED) != 0 || isParameter) {
+            checkElements(start, end, depth + 1, depthMax);
+        } else if (tag == OCTET_STRING && depth == EXTENSION_DEPTH && start < end && encoded[start] == SEQUENCE) {
+            checkElements(start, end, depth + 1, EXTENSION_DEPTH_MAX);
+        }
+    }
+}
