@@ -27,7 +27,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the TLS handshake for new connections. A connection becomes a client only after its handshake, so a peer
@@ -60,9 +59,6 @@ final class TlsHandshakes {
     /// A session can grow to about 50 KiB of native memory with an incomplete record. This limit keeps all of them
     /// within a quarter of a container, and is above 10,000 with the default heap.
     private static final long SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (10 << 10);
-
-    /// Certificates that nothing verifies may follow the valid ones, and a session keeps an object for each.
-    private static final int CERTIFICATES_MAX = 10;
 
     private static final long UPGRADE_MS_MAX = 500;
 
@@ -228,16 +224,7 @@ final class TlsHandshakes {
 
         /// The JDK keeps what the client has sent in the heap, and only the garbage collector knows its size.
         private boolean isTooLarge(SslHandler encryption) {
-            return certificateCount(encryption) > CERTIFICATES_MAX
-                    || (!isNative(encryption) && !MeasuredHeap.hasRoomForClient(0));
-        }
-
-        private int certificateCount(SslHandler encryption) {
-            try {
-                return encryption.engine().getSession().getPeerCertificates().length;
-            } catch (SSLPeerUnverifiedException none) {
-                return 0;
-            }
+            return !isNative(encryption) && !MeasuredHeap.hasRoomForClient(0);
         }
 
         /// The user that the client's certificate names, otherwise the default one.

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import javax.net.ssl.CertPathTrustManagerParameters;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /// Checks certificates for `@SECLEVEL=2` in `tls-ciphers`. Of the rules of that level, the TLS libraries lack only
 /// these two: RSA keys have 2048 bits or more, and no certificate is signed with SHA-1.
@@ -26,7 +27,7 @@ final class SecurityLevel extends PKIXCertPathChecker {
     }
 
     /// Trusts peers whose certificates were issued by these authorities and meet the level that `ciphers` asks for.
-    static TrustManagerFactory trust(List<X509Certificate> authorities, String ciphers)
+    static X509ExtendedTrustManager trust(List<X509Certificate> authorities, String ciphers)
             throws GeneralSecurityException {
         var anchors = authorities.stream()
                 .map(authority -> new TrustAnchor(authority, null))
@@ -38,7 +39,7 @@ final class SecurityLevel extends PKIXCertPathChecker {
         }
         var factory = TrustManagerFactory.getInstance("PKIX");
         factory.init(new CertPathTrustManagerParameters(parameters));
-        return factory;
+        return new ChainLimit((X509ExtendedTrustManager) factory.getTrustManagers()[0]);
     }
 
     /// @throws CertPathValidatorException if the certificate is too weak

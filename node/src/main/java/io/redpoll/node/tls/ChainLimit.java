@@ -1,0 +1,77 @@
+package io.redpoll.node.tls;
+
+import java.net.Socket;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.Collections;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/// Limits the chain of a peer before the JDK validates it. Safe for any thread.
+///
+/// The JDK tries all paths through the chain, and their number is exponential if many certificates have the same
+/// subject.
+final class ChainLimit extends X509ExtendedTrustManager {
+    /// Certificates that nothing verifies may follow the valid ones, and a session keeps an object for each.
+    static final int CERTIFICATES_MAX = 10;
+
+    /// An authority may have a second certificate that another authority has signed.
+    static final int SAME_SUBJECT_MAX = 2;
+
+    private final X509ExtendedTrustManager validator;
+
+    ChainLimit(X509ExtendedTrustManager validator) {
+        this.validator = validator;
+    }
+
+    private static X509Certificate[] limited(X509Certificate[] chain) throws CertificateException {
+        if (chain.length > CERTIFICATES_MAX) {
+            throw new CertificateException("the chain has more than " + CERTIFICATES_MAX + " certificates");
+        }
+        var subjects = Arrays.stream(chain)
+                .distinct()
+                .map(X509Certificate::getSubjectX500Principal)
+                .toList();
+        if (subjects.stream().anyMatch(subject -> Collections.frequency(subjects, subject) > SAME_SUBJECT_MAX)) {
+            throw new CertificateException(
+                    "the chain has more than " + SAME_SUBJECT_MAX + " certificates with the same subject");
+        }
+        return chain;
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
+        validator.checkClientTrusted(limited(chain), type);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
+        validator.checkClientTrusted(limited(chain), type, socket);
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
+        validator.checkClientTrusted(limited(chain), type, engine);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
+        validator.checkServerTrusted(limited(chain), type);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
+        validator.checkServerTrusted(limited(chain), type, socket);
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
+        validator.checkServerTrusted(limited(chain), type, engine);
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+        return validator.getAcceptedIssuers();
+    }
+}
