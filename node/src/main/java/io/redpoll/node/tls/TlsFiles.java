@@ -29,6 +29,7 @@ import java.security.spec.PSSParameterSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -51,8 +52,14 @@ final class TlsFiles {
 
     private static final int BORINGSSL_CURVE_BITS_MAX = 384;
 
+    /// With a timeout above seven days, the JDK discards a server's session tickets. Otherwise a connection would keep
+    /// all of them, however many the server sends.
+    private static final long SESSION_SECONDS_WITHOUT_TICKETS = TimeUnit.DAYS.toSeconds(8);
+
     static {
         BoundedCertificateFactory.install();
+        // The JDK's tickets hold the client's chain compressed, and it parses that chain without any factory.
+        System.setProperty("jdk.tls.server.enableSessionTicketExtension", "false");
     }
 
     private TlsFiles() {}
@@ -284,6 +291,7 @@ final class TlsFiles {
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
                     .endpointIdentificationAlgorithm("")
+                    .sessionTimeout(SESSION_SECONDS_WITHOUT_TICKETS)
                     .build();
         } catch (SSLException | GeneralSecurityException e) {
             throw new TlsException(String.valueOf(e.getMessage()), e);
