@@ -35,7 +35,7 @@ final class CertificateShape {
         this.encoded = encoded;
     }
 
-    /// @throws CertificateException if the certificate exceeds a limit, or is PEM or BER, which could hide elements
+    /// @throws CertificateException if the certificate exceeds a limit, or is not DER
     static void check(byte[] encoded) throws CertificateException {
         if (encoded.length == 0 || encoded[0] != SEQUENCE) {
             throw new CertificateException("the certificate is not DER");

@@ -18,8 +18,8 @@ import javax.security.auth.x500.X500Principal;
 
 /// A certificate that keeps only its bytes. Safe for any thread.
 ///
-/// Handshakes and sessions keep all certificates of a peer, and a parsed one can take 70 times its bytes. The JDK has
-/// the parsed form in a cache of soft references, so it parses the bytes again only after a shortage of heap.
+/// Handshakes and sessions keep all certificates of a peer, and a parsed one can take 70 times its bytes. The JDK
+/// caches the parsed form with a soft reference, so it parses the bytes again only after a shortage of heap.
 final class CompactCertificate extends X509Certificate {
     private static final long serialVersionUID = 1;
 

@@ -52,8 +52,8 @@ final class TlsFiles {
 
     private static final int BORINGSSL_CURVE_BITS_MAX = 384;
 
-    /// With a timeout above seven days, the JDK discards a server's session tickets. Otherwise a connection would keep
-    /// all of them, however many the server sends.
+    /// With a timeout above seven days, the JDK discards a server's session tickets. Otherwise a connection would
+    /// keep all of them, however many the server sends.
     private static final long SESSION_SECONDS_WITHOUT_TICKETS = TimeUnit.DAYS.toSeconds(8);
 
     static {

@@ -16,7 +16,7 @@ import javax.net.ssl.SSLHandshakeException;
 /// Counting bytes covers every kind of message. A handshake is charged only if it is incomplete after a read, so an
 /// event loop holds at most one that is not charged.
 public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
-    /// While the JDK holds a crafted certificate or list of names parsed, it takes up to this many times its size.
+    /// A crafted certificate or list of authorities takes up to this many times its size when it is parsed.
     public static final int JDK_HEAP_PER_BYTE = 70;
 
     /// The memory of one incomplete handshake.

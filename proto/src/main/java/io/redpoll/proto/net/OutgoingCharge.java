@@ -7,8 +7,8 @@ import java.util.function.BooleanSupplier;
 
 /// The heap of an incomplete TLS handshake with another server. Used by one thread at a time.
 ///
-/// A usual handshake is free, so that hostile servers cannot keep this process from connecting to real ones. Only if
-/// there are many, they need room in the measured heap: a crafted list of authorities takes far more than real bytes.
+/// A usual handshake is free, so that hostile servers cannot keep this process from connecting to real ones.
+/// If there are many, they need room in the measured heap, because a crafted list of authorities takes much of it.
 final class OutgoingCharge implements HandshakeLimit.Charge {
     /// Enough for a long chain, hundreds of host names, and the names of about 200 authorities.
     static final int BYTES_MAX = 40 << 10;

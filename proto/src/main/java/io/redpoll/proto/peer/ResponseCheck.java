@@ -15,7 +15,7 @@ import io.netty.util.AsciiString;
 /// Closes an outgoing connection if a response is not gRPC, or if it has no calls left after GOAWAY. Runs on the
 /// connection's event loop.
 ///
-/// gRPC would append each further frame of such a response to the text of its error, and queue a copy of that text.
+/// gRPC would append each further frame of such a response to the text of its error, and queue a copy of it.
 /// After GOAWAY, it opens a new connection, and leaves it to the server to close the old one.
 final class ResponseCheck extends Http2FrameListenerDecorator {
     private static final AsciiString STATUS = AsciiString.of(":status");

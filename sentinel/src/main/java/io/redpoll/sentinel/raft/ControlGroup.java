@@ -563,8 +563,8 @@ public final class ControlGroup implements AutoCloseable {
         });
     }
 
-    /// Commits a change in a group of which this sentinel is not a member. Its other members are strangers, so they are
-    /// asked only if one of them is named as the new leader.
+    /// Commits a change in a group of which this sentinel is not a member. Its other members are strangers, so
+    /// one is asked only if it is named as the new leader.
     ///
     /// @throws IOException if the group did not answer, or has refused the change
     public void commitIn(Peer leader, ControlEntry.Builder entry) throws IOException {
