@@ -29,7 +29,6 @@ import java.security.spec.PSSParameterSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -51,10 +50,6 @@ final class TlsFiles {
     private static final String HASHED_NAMES = "[0-9a-f]{8}\\.[0-9]+";
 
     private static final int BORINGSSL_CURVE_BITS_MAX = 384;
-
-    /// With a timeout above seven days, the JDK discards a server's session tickets. Otherwise a connection would
-    /// keep all of them, however many the server sends.
-    private static final long SESSION_SECONDS_WITHOUT_TICKETS = TimeUnit.DAYS.toSeconds(8);
 
     static {
         BoundedCertificateFactory.install();
@@ -291,7 +286,6 @@ final class TlsFiles {
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
                     .endpointIdentificationAlgorithm("")
-                    .sessionTimeout(SESSION_SECONDS_WITHOUT_TICKETS)
                     .build();
         } catch (SSLException | GeneralSecurityException e) {
             throw new TlsException(String.valueOf(e.getMessage()), e);

@@ -1,7 +1,6 @@
 package io.redpoll.node.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.handler.ssl.JdkSslContext;
 import io.redpoll.node.config.ConfigLines;
@@ -35,13 +34,6 @@ class JdkSessionsTest {
         var certificates = TlsFiles.read(config);
         server = ((JdkSslContext) TlsFiles.serving(config, certificates)).context();
         client = TlsFiles.connecting(config, certificates).context();
-    }
-
-    @Test
-    void outgoingConnectionKeepsNoSessionTickets() throws Exception {
-        connect("TLSv1.3");
-
-        assertTrue(Collections.list(client.getClientSessionContext().getIds()).size() <= 1);
     }
 
     @Test
