@@ -7,6 +7,7 @@ import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Session;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -78,7 +79,8 @@ public final class MasterStreamApplier implements AutoCloseable {
     ///
     /// @param givenUp checked while commands are held back; true ends the wait
     /// @return the number of bytes consumed by the commands that ran
-    /// @throws IllegalStateException if the bytes are not commands, or select a database that does not exist
+    /// @throws IllegalStateException if the bytes are not commands, select a database that does not exist, or
+    ///     make a transaction too large for the heap
     public long run(long address, long length, BooleanSupplier givenUp) throws InterruptedException {
         requests.clear();
         long next = reader.read(address, address + length, requests, Integer.MAX_VALUE);
@@ -94,6 +96,7 @@ public final class MasterStreamApplier implements AutoCloseable {
             session.reply().truncate(0);
             if (count > 0) {
                 noteTransaction(count);
+                requireRoomForTransaction();
                 done = requests.end(count - 1);
                 requests.clear();
                 rest.read(done, next, requests, Integer.MAX_VALUE);
@@ -159,6 +162,13 @@ public final class MasterStreamApplier implements AutoCloseable {
             }
         }
         openBytes += end - requests.start(0);
+    }
+
+    private void requireRoomForTransaction() {
+        var transaction = session.transaction();
+        if (transaction != null && transaction.heapBytes() > HeapBudget.COMMANDS.bytesMax()) {
+            throw new IllegalStateException("it sent a transaction with too many commands for the heap");
+        }
     }
 
     /// Looks for errors in the replies to the first `count` requests. REPLCONF GETACK has no reply.

@@ -413,7 +413,7 @@ final class PsyncLink implements MasterLink {
 
     /// Runs the complete commands, and returns their size.
     private long applyBuffer() throws InterruptedException {
-        LoadLimit.requireReplicaRoom(0); // an open transaction grows without a write
+        LoadLimit.requireReplicaRoom(2 * client.openBytes()); // EXEC copies them to its record and to the journal
         var limit = data.keyspace().loadLimit();
         limit.beginReplication();
         try {

@@ -18,6 +18,7 @@ import io.redpoll.proto.rpc.Welcome;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -210,6 +211,31 @@ class HostileMasterTest {
             link.send(writes.toString());
             assertEquals("?", redis.nextLink().id());
             assertTrue(node.peakMib() < 256, node.log());
+        }
+    }
+
+    static List<String> streamsThatNeedLittleMemoryInRedis() {
+        return List.of(
+                command("SETRANGE", "wa", "1000000", "x")
+                        + command("RPUSH", "l", "a").repeat(1_000)
+                        + command("SORT", "l", "BY", "w*", "ALPHA", "LIMIT", "0", "1", "STORE", "d"),
+                command("MULTI") + command("INCR", "a").repeat(800_000),
+                command("MULTI") + command("SET", "a", "x".repeat(1_000_000)).repeat(150) + command("EXEC"));
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("streamsThatNeedLittleMemoryInRedis")
+    void commandsOfRedisThatDoNotFitEndOnlyTheLink(String commands) throws Exception {
+        try (var redis = new FakeRedis();
+                var node = NodeProcess.limitedTo(512, directory, "--replicaof", "127.0.0.1 " + redis.port())) {
+            try {
+                redis.nextLink().sendEmptyFile().send(commands);
+            } catch (SocketException expected) {
+                // The node need not read the rest.
+            }
+
+            assertEquals("?", redis.nextLink().id());
+            assertTrue(node.peakMib() < 512, node.log());
         }
     }
 }
