@@ -1,18 +1,25 @@
 package io.redpoll.proto.process;
 
-import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /// Starts a full garbage collection when the heap has much more garbage than live objects.
 ///
 /// The JVM does that only when the heap has reached its maximum size. Until then, objects that lived for a few seconds,
 /// such as those of a snapshot, keep their memory. A node with 15 MB of live objects would take 448 MB in the end.
+/// It collects sooner if the process has no room below its [MemoryCeiling] for that garbage.
 public final class HeapCleaner {
-    /// A full collection pauses the process, so there is at most one in this time.
-    private static final Duration PERIOD = Duration.ofMinutes(1);
+    /// A full collection pauses the process, so there is at most one in this time, unless memory is short.
+    private static final long PERIOD_MS = 60_000;
+
+    // How often the heap is checked in a container, and while that has no room for all of it.
+    private static final long LIMITED_PERIOD_MS = 500;
+    private static final long SHORT_PERIOD_MS = 20;
 
     /// How far the heap may grow beyond twice its live objects.
     static final long SLACK_BYTES = 48L << 20;
+
+    /// Less garbage is not worth a collection, however short memory is.
+    static final long GARBAGE_BYTES_MIN = 16L << 20;
 
     private final LongSupplier usedBytes;
     private final Runnable collect;
@@ -26,15 +33,16 @@ public final class HeapCleaner {
 
     /// Watches the heap of this process on a thread of its own, until the process ends.
     public static void start() {
-        var runtime = Runtime.getRuntime();
-        var cleaner = new HeapCleaner(() -> runtime.totalMemory() - runtime.freeMemory(), System::gc);
+        var cleaner = new HeapCleaner(MeasuredHeap::usedBytes, System::gc);
         Thread.ofPlatform().name("heap-cleaner").daemon().start(cleaner::run);
     }
 
     private void run() {
         try {
             while (true) {
-                Thread.sleep(PERIOD);
+                for (long waitedMs = 0; waitedMs < PERIOD_MS; ) {
+                    waitedMs += pause();
+                }
                 collectIfDue();
             }
         } catch (InterruptedException ending) {
@@ -42,9 +50,24 @@ public final class HeapCleaner {
         }
     }
 
+    /// Collects if memory is short, and then sleeps; returns for how many milliseconds.
+    private long pause() throws InterruptedException {
+        long pauseMs = MemoryCeiling.LIMIT_BYTES == 0 ? PERIOD_MS : LIMITED_PERIOD_MS;
+        if (MemoryCeiling.missingHeapBytes() > 0) {
+            collectIfAbove(MeasuredHeap.usedBytesMax());
+            pauseMs = SHORT_PERIOD_MS;
+        }
+        Thread.sleep(pauseMs);
+        return pauseMs;
+    }
+
     void collectIfDue() {
+        collectIfAbove(2 * liveBytes + SLACK_BYTES);
+    }
+
+    void collectIfAbove(long bytes) {
         long used = usedBytes.getAsLong();
-        if (used > 2 * liveBytes + SLACK_BYTES) {
+        if (used > Math.max(bytes, liveBytes + GARBAGE_BYTES_MIN)) {
             collect.run();
             liveBytes = usedBytes.getAsLong();
         } else {

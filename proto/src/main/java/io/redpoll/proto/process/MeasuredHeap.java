@@ -42,7 +42,7 @@ public final class MeasuredHeap {
         if (System.nanoTime() - refusedAtNs < PAUSE_NS) {
             return false;
         }
-        boolean fits = hasRoom(newBytes);
+        boolean fits = usesAtMost(usedBytesMax() - newBytes);
         if (!fits) {
             refusedAtNs = System.nanoTime();
         }
@@ -65,7 +65,7 @@ public final class MeasuredHeap {
     }
 
     /// The collector keeps two fifths of the heap free, and garbage makes them resident.
-    private static long usedBytesMax() {
+    static long usedBytesMax() {
         long missingBytes = MemoryCeiling.missingHeapBytes() - MISSING_BYTES_MAX;
         return missingBytes <= 0
                 ? USED_BYTES_MAX
@@ -80,7 +80,7 @@ public final class MeasuredHeap {
         return usedBytes() <= bytes;
     }
 
-    private static long usedBytes() {
+    static long usedBytes() {
         return RUNTIME.totalMemory() - RUNTIME.freeMemory();
     }
 }

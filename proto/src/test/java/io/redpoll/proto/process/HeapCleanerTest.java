@@ -34,4 +34,13 @@ class HeapCleanerTest {
         }
         assertEquals(1, collections);
     }
+
+    @Test
+    void shortageCausesACollectionOnlyIfThereIsGarbage() {
+        garbage = 2 * HeapCleaner.GARBAGE_BYTES_MIN;
+        for (int i = 0; i < 10; i++) {
+            cleaner.collectIfAbove(live / 2);
+        }
+        assertEquals(1, collections);
+    }
 }
