@@ -1,5 +1,6 @@
 package io.redpoll.node.memory;
 
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.List;
 
 /// A set of regions that are being emptied to defragment memory. They hand out no more blocks, and are returned to the
@@ -10,15 +11,21 @@ import java.util.List;
 ///
 /// Used by one thread.
 public final class Evacuation {
+    /// How much the allocator may grow above the process's ceiling. The plan needs one region, but clients can fill the
+    /// free blocks that it counts on.
+    private static final long GROWTH_BYTES_MAX = 4 * Spans.LARGE_BYTES;
+
     private final Slab slab;
     private final Spans spans;
     private final List<Integer> regions;
+    private final long reservedBytesMax;
 
     /// Begins to empty the regions with these numbers.
     Evacuation(Slab slab, Spans spans, List<Integer> regions) {
         this.slab = slab;
         this.spans = spans;
         this.regions = regions;
+        reservedBytesMax = slab.reserved() + GROWTH_BYTES_MAX;
         leave();
         slab.nextPhase();
     }
@@ -44,10 +51,10 @@ public final class Evacuation {
         }
     }
 
-    /// Whether a block must be moved. Called by the thread that began the evacuation, for a block that nobody frees
-    /// meanwhile.
+    /// Whether a block must be moved, and there is room for that. Called by the thread that began the evacuation, for a
+    /// block that nobody frees meanwhile.
     public boolean concerns(long address) {
-        return spans.isLeaving(address);
+        return spans.isLeaving(address) && (MemoryCeiling.PROCESS.hasRoom(0) || slab.reserved() <= reservedBytesMax);
     }
 
     /// How many regions were chosen.
