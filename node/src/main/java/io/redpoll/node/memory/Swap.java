@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -53,6 +54,7 @@ public final class Swap {
 
     private final Set<Long> addresses = ConcurrentHashMap.newKeySet();
     private final AtomicLong swappedBytes = new AtomicLong();
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
     private volatile @Nullable Settings settings;
     private volatile boolean isLoading;
     private volatile boolean hasFailed;
@@ -127,7 +129,8 @@ public final class Swap {
             return;
         }
         addresses.add(address);
-        if (swappedBytes.getAndAdd(bytes) == 0) {
+        swappedBytes.addAndGet(bytes);
+        if (!hasWarned.getAndSet(true)) {
             LOG.log(
                     Level.WARNING,
                     "The data does not fit into the memory limit of {0} MiB. The rest is kept in temporary files,"
