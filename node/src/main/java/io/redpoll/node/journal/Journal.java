@@ -264,7 +264,9 @@ public final class Journal implements AutoCloseable {
         return offset + length;
     }
 
-    /// @throws IllegalArgumentException if frames for this position cannot be appended
+    /// Checks that frames for this position can be appended.
+    ///
+    /// @throws IllegalArgumentException if it is not the journal's end
     public void requireEnd(long offset) {
         if (offset != end()) {
             throw new IllegalArgumentException(
