@@ -47,6 +47,8 @@ public final class Swap {
     /// The files of these count towards the memory limit.
     private static final Set<String> MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
 
+    /// What swap must know about the node.
+    ///
     /// @param directory where the files are created
     /// @param reservedBytes all memory of the allocator, including the files
     /// @param acceptedBytes up to this size of the allocator, a load leaves no room for later clients
