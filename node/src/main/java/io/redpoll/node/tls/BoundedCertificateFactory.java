@@ -25,8 +25,7 @@ import org.bouncycastle.util.io.pem.PemReader;
 /// [CompactCertificate]. Leaves all other work to the JDK. Safe for any thread.
 ///
 /// A trust manager would be too late. But the JDK's TLS and Netty's BoringSSL both ask the first provider for a
-/// factory,
-/// and give it each certificate in a `ByteArrayInputStream` of its own.
+/// factory, and give it each certificate in a `ByteArrayInputStream` of its own.
 final class BoundedCertificateFactory extends CertificateFactorySpi {
     private static final String TYPE = "X.509";
     private static final Provider JDK = Security.getProvider("SUN");

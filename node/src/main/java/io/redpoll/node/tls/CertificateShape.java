@@ -6,8 +6,7 @@ import java.security.cert.CertificateException;
 ///
 /// The JDK has no such limits. Algorithms can have algorithms as parameters, and it needs quadratic memory or
 /// exponential time for them. If an element is malformed, the check skips the rest of its parent, because the JDK
-/// cannot
-/// read beyond it either.
+/// cannot read beyond it either.
 final class CertificateShape {
     /// The deepest real element, the hash of the mask function of an RSA-PSS key, is at level 9.
     static final int DEPTH_MAX = 10;
