@@ -126,6 +126,23 @@ public final class CommandMemory {
         }
     }
 
+    /// Checks that the command may allocate another buffer outside the heap. If it must run and there is no room, the
+    /// load or the replication fails, so that its write is not skipped.
+    ///
+    /// @param totalBytes the size of this buffer and of the earlier ones
+    /// @throws CommandException if the buffers exceed the limit for all clients, or the process has no room
+    public void requireBuffer(long bytes, long totalBytes) {
+        if (call.mustRun()) {
+            awaitRoom(bytes);
+            call.data().requireUnswappedRoom(bytes);
+        } else {
+            call.session().requireRoom(totalBytes);
+            if (MemoryCeiling.isAboveLimitWith(totalBytes)) {
+                throw CommandException.NEEDS_TOO_MUCH;
+            }
+        }
+    }
+
     private void acquire(BooleanSupplier attempt, boolean mayFitLater) {
         var session = call.session();
         var command = call.command();

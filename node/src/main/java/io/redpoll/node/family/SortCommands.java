@@ -21,7 +21,6 @@ import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Doubles;
 import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -215,7 +214,7 @@ public final class SortCommands implements Family {
                 && type == Type.SET
                 && (wanted.storeAt != null || call.session().isOfScript());
         boolean keeps = wanted.keepsOrder() && !ordersAnew;
-        var rows = new SortRows(wanted.alpha || ordersAnew, wanted.descending, bytes -> requireRoom(call, bytes));
+        var rows = new SortRows(wanted.alpha || ordersAnew, wanted.descending, call.memory()::requireBuffer);
         boolean done = false;
         try {
             gather(call, key, wanted.gets.size(), rows);
@@ -302,21 +301,10 @@ public final class SortCommands implements Family {
         });
     }
 
-    /// Only a client has a limit for buffers, but Redis also sends SORT to its replicas and its append-only file.
-    private static void requireRoom(Call call, long bytes) {
-        call.session().requireRoom(bytes);
-        if (call.mustRun()) {
-            call.memory().awaitRoom(bytes);
-        }
-        if (MemoryCeiling.isAboveLimitWith(bytes)) {
-            throw CommandException.NEEDS_TOO_MUCH;
-        }
-    }
-
     /// Stores the result as a list. The values are copied before the target key is replaced, because they may come from
     /// that key.
     private static void store(Call call, SortOptions wanted, SortRows rows, Slice target) {
-        try (var values = new SortRows(true, false, bytes -> requireRoom(call, bytes))) {
+        try (var values = new SortRows(true, false, call.memory()::requireBuffer)) {
             var none = new Slice();
             forEach(call, wanted, rows, value -> values.add(value == null ? none : value));
             call.reply().integer(values.count());

@@ -3,7 +3,6 @@ package io.redpoll.node.family;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.lang.foreign.Arena;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Elements, each with the number or text by which it is sorted. They are stored off-heap, because there may be
@@ -26,10 +25,16 @@ final class SortRows implements AutoCloseable {
     private static final int TEXT_LENGTH = 28;
     private static final int ROW_BYTES = 32;
 
+    /// Called before a large allocation; throws an exception to refuse it.
+    @FunctionalInterface
+    interface MemoryCheck {
+        void require(long bytes, long totalBytes);
+    }
+
     private final Arena arena = Arena.ofConfined();
     private final boolean byText;
     private final boolean descending;
-    private final LongConsumer room;
+    private final MemoryCheck check;
     private final Slice view = new Slice();
     private long takenBytes;
     private long rows;
@@ -42,9 +47,8 @@ final class SortRows implements AutoCloseable {
     private long scratchBytes;
 
     /// @param byText whether elements are sorted by a text instead of a score
-    /// @param room called with the total size in bytes before a large allocation; throws an exception to refuse it
-    SortRows(boolean byText, boolean descending, LongConsumer room) {
-        this.room = room;
+    SortRows(boolean byText, boolean descending, MemoryCheck check) {
+        this.check = check;
         this.byText = byText;
         this.descending = descending;
     }
@@ -99,7 +103,7 @@ final class SortRows implements AutoCloseable {
     private long allocate(long bytes) {
         takenBytes += bytes;
         if (bytes >= CHUNK_BYTES_MAX) {
-            room.accept(takenBytes);
+            check.require(bytes, takenBytes);
         }
         return arena.allocate(bytes, Long.BYTES).address();
     }

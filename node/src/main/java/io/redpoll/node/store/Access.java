@@ -254,6 +254,11 @@ public final class Access {
         keyspace.loadLimit().require(bytes);
     }
 
+    /// Like [#requireLoadRoom(long)], for memory that is not data.
+    public void requireUnswappedRoom(long bytes) {
+        keyspace.loadLimit().requireUnswapped(bytes);
+    }
+
     /// Frees the memory blocks that the thread has cached but does not currently need.
     public void releaseCachedBlocks() {
         cache.releaseCachedBlocks();

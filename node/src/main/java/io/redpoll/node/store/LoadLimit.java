@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Keeps a load of the files, and the data that a master sends, within the memory limit of a container. A load may use
-/// [Swap], but a master's data may not.
+/// Keeps a load of the files, and the data that a master sends, within the memory limit of a container. Only a load
+/// counts on [Swap].
 public final class LoadLimit {
     /// This much data is never refused, because a running node accepts it.
     private static final long ACCEPTED_BYTES = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
@@ -43,7 +43,11 @@ public final class LoadLimit {
         isLoading = MemoryCeiling.LIMIT_BYTES > 0;
         Swap.PROCESS.setLoading(true);
         try {
-            return load.run();
+            var result = load.run();
+            if (isExceeded) {
+                throw new IOException("a script has ignored the failure of a command");
+            }
+            return result;
         } catch (IOException | RuntimeException e) {
             if (isExceeded) {
                 throw new IOException(
@@ -105,9 +109,21 @@ public final class LoadLimit {
         long roomBytes = ceiling.roomBytes() + MemoryCeiling.LIMIT_BYTES - ceiling.bytes();
         boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + freeBytes());
         if (!fits && !Swap.PROCESS.hasRoomForLoad(bytes)) {
-            isExceeded = true;
-            throw new IllegalStateException("no memory is left after " + keyspace.usedMemory() + " bytes of data");
+            throw loadFailure();
         }
+    }
+
+    /// Like [#require(long)], for memory that is not data, and so cannot be swapped.
+    void requireUnswapped(long bytes) {
+        require(bytes);
+        if (isLoading && MemoryCeiling.isAboveLimitWith(bytes)) {
+            throw loadFailure();
+        }
+    }
+
+    private IllegalStateException loadFailure() {
+        isExceeded = true;
+        return new IllegalStateException("no memory is left after " + keyspace.usedMemory() + " bytes of data");
     }
 
     private long freeBytes() {

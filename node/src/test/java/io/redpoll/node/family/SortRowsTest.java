@@ -42,7 +42,7 @@ class SortRowsTest {
 
     private void holds(Random random, int count, boolean byText, boolean descending, boolean byThemselves) {
         var expected = new ArrayList<Row>();
-        try (var rows = new SortRows(byText, descending, bytes -> {})) {
+        try (var rows = new SortRows(byText, descending, (_, _) -> {})) {
             for (int i = 0; i < count; i++) {
                 var element = random(random, 12);
                 boolean isMissing = !byThemselves && random.nextInt(10) == 0;
@@ -81,7 +81,7 @@ class SortRowsTest {
 
     @Test
     void elementsLargerThanAChunkAreKept() {
-        try (var rows = new SortRows(true, false, bytes -> {})) {
+        try (var rows = new SortRows(true, false, (_, _) -> {})) {
             var large = "b".repeat(3_000_000);
             rows.add(slice(large));
             rows.add(slice("a"));

@@ -75,7 +75,7 @@ final class AcknowledgedWrites implements AutoCloseable {
                 .getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    private static String resp(String... words) {
+    static String resp(String... words) {
         var text = new StringBuilder("*").append(words.length).append("\r\n");
         for (var word : words) {
             text.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");

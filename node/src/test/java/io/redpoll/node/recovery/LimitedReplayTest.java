@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -109,6 +111,20 @@ class LimitedReplayTest {
             assertEquals(":101", client.ask("DBSIZE"));
             assertTrue(master.peakMib() < LIMIT_MIB);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SORT", "EVAL redis.pcall('SORT',unpack(ARGV)) 0"})
+    void sortThatDoesNotFitIsNotSkipped(String sort) throws IOException {
+        Files.writeString(
+                directory.resolve("appendonly.aof"),
+                Stream.of("SETRANGE ka 999999 x", "RPUSH l" + " a".repeat(400), sort + " l BY k* ALPHA STORE d")
+                        .map(line -> AcknowledgedWrites.resp(line.split(" ", -1)))
+                        .collect(Collectors.joining()));
+
+        var failure = assertThrows(IOException.class, () -> startMaster().close());
+
+        assertTrue(failure.getMessage().contains("does not fit into the memory limit"), failure.getMessage());
     }
 
     @Test
