@@ -7,13 +7,28 @@ import org.jspecify.annotations.Nullable;
 /// The counters of one event loop for each command, by the command's id. Written by one thread without synchronization;
 /// other threads may read slightly old values.
 public final class CommandCounters {
+    /// A thread gets its own histogram only for its first few frequent commands, because each takes 24 KB.
+    private static final int HISTOGRAMS_MAX = 32;
+
+    private static final int FREQUENT_CALLS_MIN = 4_096;
+
+    /// Adds a duration to the histogram that all threads share for a command.
+    @FunctionalInterface
+    interface SharedLatencies {
+        void add(int command, long ns);
+    }
+
+    private final SharedLatencies shared;
     private long[] calls = new long[0];
     private long[] ns = new long[0];
     private long[] rejected = new long[0];
     private long[] failed = new long[0];
     private @Nullable LatencyHistogram[] latencies = new LatencyHistogram[0];
+    private int histograms;
 
-    CommandCounters() {}
+    CommandCounters(SharedLatencies shared) {
+        this.shared = shared;
+    }
 
     /// Makes room for commands with ids below a number.
     public void size(int commands) {
@@ -45,11 +60,15 @@ public final class CommandCounters {
 
     private void track(int command, long tookNs) {
         var histogram = latencies[command];
-        if (histogram == null) {
-            histogram = LatencyHistogram.offHeap();
-            latencies[command] = histogram;
+        if (histogram != null) {
+            histogram.add(tookNs, 1);
+            return;
         }
-        histogram.add(tookNs, 1);
+        shared.add(command, tookNs);
+        if (calls[command] >= FREQUENT_CALLS_MIN && histograms < HISTOGRAMS_MAX) {
+            latencies[command] = LatencyHistogram.offHeap();
+            histograms++;
+        }
     }
 
     /// Microseconds that all calls took.
@@ -74,7 +93,7 @@ public final class CommandCounters {
         Arrays.fill(failed, 0);
         for (var histogram : latencies) {
             if (histogram != null) {
-                histogram.clear(); // a new one for each command would be megabytes of garbage
+                histogram.clear(); // the memory of a dropped one would wait for a garbage collection
             }
         }
     }

@@ -3,6 +3,7 @@ package io.redpoll.node.metrics;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,6 +38,10 @@ public final class Counters {
 
     private final List<LoopCounters> loops = new CopyOnWriteArrayList<>();
     private final Map<String, LongAdder> errorsByCode = new ConcurrentSkipListMap<>();
+
+    /// The durations for which a thread has no histogram, by the command's id. Each histogram is its own lock.
+    private final Map<Integer, LatencyHistogram> sharedLatencies = new ConcurrentHashMap<>();
+
     private final List<Runnable> resets = new CopyOnWriteArrayList<>();
     private final AtomicInteger epoch = new AtomicInteger();
     private volatile boolean countsSlots;
@@ -121,10 +126,21 @@ public final class Counters {
         return sum;
     }
 
+    void addSharedLatency(int command, long ns) {
+        var histogram = sharedLatencies.computeIfAbsent(command, _ -> LatencyHistogram.offHeap());
+        synchronized (histogram) {
+            histogram.add(ns, 1);
+        }
+    }
+
     /// Adds one command's latency histograms from all event loops to `to`.
     ///
     /// @param command the command's id
     public void addLatency(int command, LatencyHistogram to) {
+        var shared = sharedLatencies.get(command);
+        if (shared != null) {
+            to.addAll(shared);
+        }
         int now = epoch();
         for (var loop : loops) {
             var part = loop.isOf(now) ? loop.ofCommands.latency(command) : null;
@@ -149,6 +165,11 @@ public final class Counters {
         evictedKeys.reset();
         evictedScripts.reset();
         errorsByCode.clear();
+        for (var histogram : sharedLatencies.values()) {
+            synchronized (histogram) {
+                histogram.clear();
+            }
+        }
         resets.forEach(Runnable::run);
     }
 

@@ -32,7 +32,7 @@ public final class LatencyHistogram {
         this.counts = counts;
     }
 
-    /// A histogram outside the heap. Each thread keeps one of 24 KB for each command, which could fill a small heap.
+    /// A histogram outside the heap. Those of all commands would take much of a small heap.
     static LatencyHistogram offHeap() {
         return new LatencyHistogram(ByteBuffer.allocateDirect(BUCKETS * Long.BYTES)
                 .order(ByteOrder.nativeOrder())

@@ -17,7 +17,7 @@ public final class LoopCounters {
     public long misses;
 
     /// The counters for each command.
-    public final CommandCounters ofCommands = new CommandCounters();
+    public final CommandCounters ofCommands = new CommandCounters(this::addSharedLatency);
 
     /// The cost of commands for each slot; null while it is not needed.
     private volatile @Nullable SlotCounters ofSlots;
@@ -54,6 +54,12 @@ public final class LoopCounters {
             ofSlots = counters;
         }
         return counters;
+    }
+
+    private void addSharedLatency(int command, long ns) {
+        if (epoch == all.epoch()) {
+            all.addSharedLatency(command, ns);
+        }
     }
 
     /// Adds the counters for each slot to `sum`.

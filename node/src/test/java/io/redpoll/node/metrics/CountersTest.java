@@ -1,7 +1,9 @@
 package io.redpoll.node.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CountersTest {
@@ -32,5 +34,29 @@ class CountersTest {
         counters.error("E".repeat(1_000_000));
         counters.error("E".repeat(1_000_001));
         assertEquals(2, errorsOf("E".repeat(64)));
+    }
+
+    @Test
+    void threadsShareMostHistogramsAndLoseNoCall() {
+        int commands = 100;
+        var loops = List.of(counters.forLoop(), counters.forLoop());
+        for (var loop : loops) {
+            loop.ofCommands.size(commands);
+            for (int call = 0; call < 5_000 * commands; call++) {
+                loop.ofCommands.ran(call % commands, 1_000, true);
+            }
+            assertNull(loop.ofCommands.latency(commands - 1));
+        }
+
+        assertEquals(10_000, trackedCalls(0));
+        assertEquals(10_000, trackedCalls(commands - 1));
+        counters.reset();
+        assertEquals(0, trackedCalls(0));
+    }
+
+    private long trackedCalls(int command) {
+        var sum = new LatencyHistogram();
+        counters.addLatency(command, sum);
+        return sum.total();
     }
 }
