@@ -105,6 +105,7 @@ class AttackTest {
                 "--memory=" + memory,
                 "--memory-swap=" + memory,
                 "--ulimit=nofile=2048",
+                "--env=JAVA_TOOL_OPTIONS=-XX:ActiveProcessorCount=64", // a large machine, and no limit for the CPU
                 "--volume=" + certificates + ":" + certificates + ":ro");
         return Container.start(options, (command + ports).split(" ", -1)).awaitServer("");
     }

@@ -1,7 +1,9 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.proto.process.Cores;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -35,10 +37,7 @@ final class RdbLoaders implements AutoCloseable {
     /// @param address where the file's bytes are
     /// @param dropsExpired whether expired keys are left out
     RdbLoaders(long address, Keyspace keyspace, long nowMs, boolean dropsExpired) {
-        int cores = Math.clamp(
-                HeapBudget.COMMANDS.bytesMax() / THREAD_BYTES,
-                1,
-                Runtime.getRuntime().availableProcessors());
+        int cores = Math.clamp(HeapBudget.COMMANDS.bytesMax() / THREAD_BYTES, 1, Cores.USABLE);
         for (int i = 0; i < 2 * cores; i++) {
             all.add(new RdbPartLoader(address, keyspace, nowMs, dropsExpired));
         }
@@ -46,6 +45,13 @@ final class RdbLoaders implements AutoCloseable {
         free = new Semaphore(all.size());
         threads = Executors.newFixedThreadPool(
                 cores, Thread.ofPlatform().name("load-", 0).daemon().factory());
+    }
+
+    /// Only one larger entry may be loaded at a time, because each thread checks the memory limit for itself. Each
+    /// needs
+    /// two copies, and a load leaves a sixteenth of the limit free.
+    long entryBytesMax() {
+        return MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 32 / all.size();
     }
 
     /// From now on, expired keys are loaded, too.

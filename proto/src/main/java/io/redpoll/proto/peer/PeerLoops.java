@@ -6,6 +6,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
+import io.redpoll.proto.process.Cores;
 
 /// The event loops of gRPC connections in this process. They run no commands, so a busy client delays no heartbeat.
 final class PeerLoops extends MultiThreadIoEventLoopGroup {
@@ -13,7 +14,7 @@ final class PeerLoops extends MultiThreadIoEventLoopGroup {
 
     private PeerLoops() {
         super(
-                Runtime.getRuntime().availableProcessors(),
+                Cores.USABLE,
                 Thread.ofPlatform().name("peer-io-", 0).daemon().factory(),
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }

@@ -1,0 +1,17 @@
+package io.redpoll.proto.process;
+
+/// How many threads of one kind the process starts. A small container on a large machine may use all cores, but has no
+/// memory for the buffers and the scratch space of so many threads.
+public final class Cores {
+    private static final long BYTES_FOR_CORE = 128 << 20;
+
+    /// The cores that the process may use, but at most one for each 128 MiB of its memory limit.
+    public static final int USABLE = usable(Runtime.getRuntime().availableProcessors());
+
+    private Cores() {}
+
+    private static int usable(int available) {
+        long limitBytes = MemoryCeiling.LIMIT_BYTES;
+        return limitBytes == 0 ? available : Math.clamp(limitBytes / BYTES_FOR_CORE, 1, available);
+    }
+}
