@@ -70,7 +70,9 @@ final class FunctionCompiler {
         if (to - from > METHOD_BYTES_MAX / INSTRUCTION_BYTES_MIN) {
             return null;
         }
+        int loops = 0;
         for (int pc = from; pc <= to; pc = types.after(pc)) {
+            loops += types.isReached(pc) && ControlFlow.backTarget(prototype.code, pc) >= from ? 1 : 0;
             int instruction = prototype.code[pc];
             if (Op.of(instruction) == Op.FORPREP || Op.of(instruction) == Op.FORLOOP) {
                 int a = Op.a(instruction);
@@ -83,9 +85,11 @@ final class FunctionCompiler {
         if (bytes == null || longestMethod(bytes) > METHOD_BYTES_MAX) {
             return null;
         }
+        // The JVM may compile the whole method once more for each of its loops (on-stack replacement).
+        long memoryBytes = MEMORY_PER_CLASS_BYTE * bytes.length * (1 + loops);
         try {
             var lookup = MethodHandles.lookup().defineHiddenClass(bytes, true);
-            HotFunctions.charge(lookup.lookupClass(), MEMORY_PER_CLASS_BYTE * bytes.length);
+            HotFunctions.charge(lookup.lookupClass(), memoryBytes);
             return (CompiledFunction)
                     lookup.lookupClass().getDeclaredConstructor().newInstance();
         } catch (ReflectiveOperationException impossible) {
