@@ -63,7 +63,10 @@ final class CommandJournaller {
         }
         if (call.recorded() > 0) {
             var record = call.record();
-            long position = append(db, slot, call.recorded(), record.address(), record.size());
+            // A Redis master sends commands whose records can be far longer. If the replica has no room for the copies,
+            // it asks for a full resynchronization.
+            boolean fits = !call.mustRun() || call.data().tryReplicaRoom(group.size() + 2L * record.size());
+            long position = fits ? append(db, slot, call.recorded(), record.address(), record.size()) : 0;
             call.clearRecord();
             return position;
         }

@@ -254,6 +254,11 @@ public final class Access {
         keyspace.loadLimit().require(bytes);
     }
 
+    /// See [LoadLimit#tryReplicaRoom(long)].
+    public boolean tryReplicaRoom(long bytes) {
+        return keyspace.loadLimit().tryReplicaRoom(bytes);
+    }
+
     /// Like [#requireLoadRoom(long)], for memory that is not data.
     public void requireUnswappedRoom(long bytes) {
         keyspace.loadLimit().requireUnswapped(bytes);

@@ -95,11 +95,19 @@ public final class LoadLimit {
         return true;
     }
 
+    /// Whether the replication has room for this many more bytes. If not, it [fails][#isExceeded()].
+    boolean tryReplicaRoom(long bytes) {
+        if (isReplicating && (isExceeded || !awaitReplicaRoom(bytes))) {
+            isExceeded = true;
+            return false;
+        }
+        return true;
+    }
+
     /// Stops a load or the replication if this many more bytes do not fit. From any thread, while the data is
     /// consistent.
     public void require(long bytes) {
-        if (isReplicating && (isExceeded || !awaitReplicaRoom(bytes))) {
-            isExceeded = true;
+        if (!tryReplicaRoom(bytes)) {
             throw new ReplicaFullException();
         }
         if (!isLoading || keyspace.usedMemory() + bytes <= ACCEPTED_BYTES) {
