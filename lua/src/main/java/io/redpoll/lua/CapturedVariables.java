@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -14,19 +15,23 @@ import org.jspecify.annotations.Nullable;
 /// It compares a hash of all values with the hash at the beginning, so assignments cost nothing. Coroutines and host
 /// functions count by their identity only: there must be none with state at the beginning.
 public final class CapturedVariables {
+    /// More tables and functions count as changed, because visiting each takes memory that is charged to nobody.
+    private static final int OBJECTS_MAX = 1 << 14;
+
     private final List<LuaFunction> functions;
-    private final long firstHash;
+    private final OptionalLong firstHash;
     private boolean hasChanged;
 
     public CapturedVariables(Collection<LuaFunction> functions) {
         this.functions = List.copyOf(functions);
         firstHash = new Hash().of(this.functions);
+        hasChanged = firstHash.isEmpty();
     }
 
     /// Whether all values are as they were when this object was created. Visits all of them, until it has found a
     /// change for the first time; from then on, it returns false at once.
     public boolean areUnchanged() {
-        hasChanged = hasChanged || new Hash().of(functions) != firstHash;
+        hasChanged = hasChanged || !new Hash().of(functions).equals(firstHash);
         return !hasChanged;
     }
 
@@ -38,9 +43,10 @@ public final class CapturedVariables {
         private final ArrayDeque<Object> pending = new ArrayDeque<>();
         private long hash;
 
-        long of(List<LuaFunction> functions) {
+        /// Returns nothing if there are too many objects.
+        OptionalLong of(List<LuaFunction> functions) {
             functions.forEach(this::add);
-            while (!pending.isEmpty()) {
+            while (!pending.isEmpty() && !isFull()) {
                 var next = pending.remove();
                 mix(System.identityHashCode(next));
                 if (next instanceof LuaClosure closure) {
@@ -55,12 +61,16 @@ public final class CapturedVariables {
                     }
                 }
             }
-            return hash;
+            return isFull() ? OptionalLong.empty() : OptionalLong.of(hash);
+        }
+
+        private boolean isFull() {
+            return seen.size() > OBJECTS_MAX;
         }
 
         private void add(@Nullable Object value) {
             mix(value instanceof Double number ? ~Double.doubleToLongBits(number) : System.identityHashCode(value));
-            if ((value instanceof LuaClosure || value instanceof LuaTable) && seen.add(value)) {
+            if ((value instanceof LuaClosure || value instanceof LuaTable) && !isFull() && seen.add(value)) {
                 pending.add(value);
             }
         }

@@ -19,12 +19,15 @@ final class LiveMemory {
     private final int visit = VISITS.incrementAndGet();
     private final ArrayDeque<Object> pending = new ArrayDeque<>();
     private final Set<Prototype> prototypes = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final long bytesMax;
     private long bytes;
 
-    private LiveMemory() {}
+    private LiveMemory(long bytesMax) {
+        this.bytesMax = bytesMax;
+    }
 
     static long of(LuaRun run) {
-        var count = new LiveMemory();
+        var count = new LiveMemory(Long.MAX_VALUE);
         count.pending.add(run.globals());
         run.kept.forEach(count::reach);
         for (Coroutine at = run.current; at != null; at = at.resumer) {
@@ -37,9 +40,9 @@ final class LiveMemory {
         return count.bytes;
     }
 
-    /// Like [#of(LuaRun)], for the memory that functions can reach.
-    static long of(Collection<LuaFunction> functions) {
-        var count = new LiveMemory();
+    /// Like [#of(LuaRun)], for the memory that functions can reach. Stops counting above `bytesMax`.
+    static long of(Collection<LuaFunction> functions, long bytesMax) {
+        var count = new LiveMemory(bytesMax);
         functions.forEach(count::reach);
         while (!count.pending.isEmpty()) {
             count.visit(count.pending.remove());
@@ -48,6 +51,9 @@ final class LiveMemory {
     }
 
     private void reach(@Nullable Object value) {
+        if (bytes > bytesMax) {
+            return;
+        }
         switch (value) {
             case LuaString string -> {
                 if (string.visit != visit) {

@@ -262,6 +262,11 @@ public final class LuaRun {
         kept.add(function);
     }
 
+    /// Like [#keep(LuaFunction)], instead of it, for all functions at once. The list is not copied.
+    public void keepAll(List<LuaFunction> functions) {
+        kept = functions;
+    }
+
     /// Bytes in use, including garbage.
     public long memory() {
         return memory;
@@ -273,8 +278,10 @@ public final class LuaRun {
     }
 
     /// Size in bytes of the code and variables that functions keep alive.
-    public static long memoryOf(Collection<LuaFunction> functions) {
-        return LiveMemory.of(functions);
+    ///
+    /// @param bytesMax counting stops above this size, because it needs memory itself
+    public static long memoryOf(Collection<LuaFunction> functions, long bytesMax) {
+        return LiveMemory.of(functions, bytesMax);
     }
 
     /// Creates a string from new bytes, and counts its memory. The bytes must not be changed any more.

@@ -157,6 +157,7 @@ public final class FunctionCommands implements Family {
                 awaitTurn(library, call, run);
                 // The previous call may have got the library unloaded, and this one must not keep its variables alive.
                 requireLoaded(Objects.requireNonNullElse(functions.withFunction(name), library));
+                library.memory().countIn(run);
                 var keyTable = LuaTable.of(run, ScriptArguments.strings(call, 3, 3 + keys));
                 var arguments = LuaTable.of(run, ScriptArguments.strings(call, 3 + keys, call.count()));
                 return run.call(function.body(), keyTable, arguments);
@@ -230,9 +231,8 @@ public final class FunctionCommands implements Family {
         }
         call.expect(Long.MAX_VALUE); // a library's text is a program, and may take long
         var library = load(call.at(call.count() - 1).toBytes(textBytesMax(call)), call.isFromServer());
-        if (!call.mustRun()) {
-            Functions.requireRoom(Functions.heapBytes(library)); // it is not charged while the command waits for locks
-        }
+        // It is not charged while the command waits for locks.
+        Functions.requireRoom(Functions.heapBytes(library), heapBytesMax(call));
         boolean replaces = mayReplace;
         return running -> add(running, library, replaces);
     }
@@ -241,10 +241,12 @@ public final class FunctionCommands implements Family {
         return call.isFromServer() ? ACCEPTED_TEXT_BYTES_MAX : ScriptCache.TEXT_BYTES_MAX;
     }
 
+    private static long heapBytesMax(Call call) {
+        return call.mustRun() ? Functions.ACCEPTED_HEAP_BYTES_MAX : Functions.HEAP_BYTES_MAX;
+    }
+
     private void add(Call call, FunctionLibrary library, boolean mayReplace) {
-        if (!call.mustRun()) {
-            functions.requireRoomFor(List.of(library), false);
-        }
+        functions.requireRoomFor(List.of(library), false, heapBytesMax(call));
         functions.add(library, mayReplace);
         var journal = call.journalAs(4);
         journal.bulk("FUNCTION");
@@ -265,9 +267,15 @@ public final class FunctionCommands implements Family {
     /// Compiles libraries that will replace all others.
     ///
     /// @return a task that replaces them
-    /// @throws CommandException if a text is not a library
+    /// @throws CommandException if a text is not a library, or they are too large
     public Runnable replacement(List<byte[]> texts) {
-        var libraries = texts.stream().map(text -> load(text, true)).toList();
+        var libraries = new ArrayList<FunctionLibrary>();
+        long heapBytes = 0;
+        for (var text : texts) {
+            libraries.add(load(text, true));
+            heapBytes += Functions.heapBytes(libraries.getLast());
+            Functions.requireRoom(heapBytes, Functions.ACCEPTED_HEAP_BYTES_MAX);
+        }
         Functions.requireDistinct(libraries);
         return () -> functions.replaceAll(libraries);
     }
@@ -349,17 +357,13 @@ public final class FunctionCommands implements Family {
             var library = load(text.toBytes(textBytesMax(call)), call.isFromServer());
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
-            if (!call.mustRun()) {
-                Functions.requireRoom(heapBytes[0]);
-            }
+            Functions.requireRoom(heapBytes[0], heapBytesMax(call));
         });
         return running -> restore(running, libraries, flushes, replaces);
     }
 
     private void restore(Call call, List<FunctionLibrary> libraries, boolean flushes, boolean replaces) {
-        if (!call.mustRun()) {
-            functions.requireRoomFor(libraries, flushes);
-        }
+        functions.requireRoomFor(libraries, flushes, heapBytesMax(call));
         if (flushes) {
             functions.replaceAll(libraries);
         } else {

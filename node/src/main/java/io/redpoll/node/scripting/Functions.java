@@ -22,6 +22,9 @@ public final class Functions {
     /// are [measured again][#uncountedBytesMax()].
     static final long HEAP_BYTES_MAX = Math.min(32L << 20, HeapBudget.FUNCTIONS.bytesMax() / 5 * 4);
 
+    /// Like [#HEAP_BYTES_MAX], with those from a master or a file. The commands of a master need the rest.
+    static final long ACCEPTED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+
     /// How much calls may add to all libraries together, even if those from a master or a file exceed the limit.
     private static final long GROWTH_BYTES_MIN = HEAP_BYTES_MAX / 8;
 
@@ -32,16 +35,17 @@ public final class Functions {
     private volatile Loaded loaded = new Loaded(Map.of(), Map.of());
 
     /// @param replacesAll whether all present libraries will be removed; otherwise only those with the same names
-    /// @throws CommandException if there is not enough memory for libraries that a client adds
-    void requireRoomFor(List<FunctionLibrary> added, boolean replacesAll) {
+    /// @param bytesMax [#HEAP_BYTES_MAX] or [#ACCEPTED_HEAP_BYTES_MAX]
+    /// @throws CommandException if the libraries would then take more
+    void requireRoomFor(List<FunctionLibrary> added, boolean replacesAll, long bytesMax) {
         var after = new HashMap<>(replacesAll ? Map.of() : loaded.libraries);
         added.forEach(library -> after.put(library.name(), library));
-        requireRoom(heapBytes(after.values()));
+        requireRoom(heapBytes(after.values()), bytesMax);
     }
 
     /// @param heapBytes the heap memory that the libraries would use
-    static void requireRoom(long heapBytes) {
-        if (heapBytes > HEAP_BYTES_MAX) {
+    static void requireRoom(long heapBytes, long bytesMax) {
+        if (heapBytes > bytesMax) {
             throw CommandException.error("the libraries take too much memory: use FUNCTION DELETE");
         }
     }

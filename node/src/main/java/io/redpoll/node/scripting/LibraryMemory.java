@@ -17,7 +17,7 @@ final class LibraryMemory {
     LibraryMemory(List<LuaFunction> functions, long entryBytes) {
         this.functions = functions;
         this.entryBytes = entryBytes;
-        this.loadedBytes = entryBytes + LuaRun.memoryOf(functions);
+        this.loadedBytes = entryBytes + LuaRun.memoryOf(functions, Functions.ACCEPTED_HEAP_BYTES_MAX);
         this.bytes = loadedBytes;
     }
 
@@ -49,6 +49,11 @@ final class LibraryMemory {
         return bytes - loadedBytes;
     }
 
+    /// Called before a function runs. It could otherwise hide memory in variables that only other functions reach.
+    void countIn(LuaRun run) {
+        run.keepAll(functions);
+    }
+
     /// Called after a function has run.
     ///
     /// @param allocatedBytes the memory of the run and of its arguments
@@ -60,7 +65,7 @@ final class LibraryMemory {
             return false;
         }
         uncounted = 0;
-        bytes = Math.max(loadedBytes, entryBytes + LuaRun.memoryOf(functions));
+        bytes = Math.max(loadedBytes, entryBytes + LuaRun.memoryOf(functions, loadedBytes + Functions.HEAP_BYTES_MAX));
         return true;
     }
 }

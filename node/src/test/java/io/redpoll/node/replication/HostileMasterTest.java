@@ -219,6 +219,10 @@ class HostileMasterTest {
                 command("SETRANGE", "wa", "1000000", "x")
                         + command("RPUSH", "l", "a").repeat(1_000)
                         + command("SORT", "l", "BY", "w*", "ALPHA", "LIMIT", "0", "1", "STORE", "d"),
+                command("RPUSH", "l", "x".repeat(1_000_000))
+                        + command("MULTI")
+                        + command("SORT", "l", "ALPHA", "STORE", "d").repeat(300)
+                        + command("EXEC"),
                 command("MULTI") + command("INCR", "a").repeat(800_000),
                 command("MULTI") + command("SET", "a", "x".repeat(1_000_000)).repeat(150) + command("EXEC"));
     }
@@ -236,6 +240,27 @@ class HostileMasterTest {
 
             assertEquals("?", redis.nextLink().id());
             assertTrue(node.peakMib() < 512, node.log());
+        }
+    }
+
+    @Test
+    void librariesLeaveHeapForTheCommandsOfTheMaster() throws Exception {
+        var commands = new StringBuilder();
+        for (int i = 0; i < 20; i++) {
+            commands.append(command("FUNCTION", "LOAD", """
+                    #!lua name=a%d
+                    local s, t = 'x', {} for i = 1, 16 do s = s .. s end for i = 1, 32 do t[i] = s .. i end
+                    redis.register_function('a%<d', function() return #t end)""".formatted(i)));
+        }
+        commands.append(command(("DEL" + " k".repeat(200_000)).split(" ", -1))).append(command("SET", "done", "1"));
+
+        try (var redis = new FakeRedis();
+                var node = NodeProcess.limitedTo(256, directory, "--replicaof", "127.0.0.1 " + redis.port());
+                var client = new RespClient(node.port)) {
+            redis.nextLink().sendEmptyFile().send(commands.toString());
+
+            Await.until("all is applied", () -> client.ask("GET done").equals("$1"));
+            assertTrue(node.log().contains("the libraries take too much memory"), node.log());
         }
     }
 }

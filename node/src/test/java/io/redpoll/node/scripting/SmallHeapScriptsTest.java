@@ -135,6 +135,20 @@ class SmallHeapScriptsTest {
     }
 
     @Test
+    void variablesOfOtherFunctionsCountTowardsTheLimitOfARun() throws IOException {
+        var variables =
+                "local head = {} local tail = head redis.register_function('keep', function() return #head end)";
+        load("grow", variables, "for i = 1, 60 do tail[1] = {false, ('x'):rep(1e5) .. i} tail = tail[1] end return 1");
+        var limit = client.ask("CONFIG GET script-memory-limit").replaceAll("\\D", "");
+        client.ask("CONFIG SET script-memory-limit 2mb");
+
+        var reply = client.ask("FCALL grow 0");
+
+        assertEquals("+OK", client.ask("CONFIG SET script-memory-limit " + limit));
+        assertTrue(reply.contains("not enough memory"), reply);
+    }
+
+    @Test
     void trackedKeysAreLimitedWithoutMaxmemory() throws IOException {
         client.ask("CONFIG SET maxmemory 0");
         client.ask("CLIENT TRACKING ON");

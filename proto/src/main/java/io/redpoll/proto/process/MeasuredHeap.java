@@ -49,13 +49,12 @@ public final class MeasuredHeap {
         return fits;
     }
 
-    /// Whether this many more bytes fit into the heap at all.
+    /// Whether this many more bytes fit into the heap, and the process has room for it to grow that far.
     public static boolean hasRoom(long newBytes) {
-        return usesAtMost(USED_BYTES_MAX - newBytes);
+        return usesAtMost(usedBytesMax() - newBytes);
     }
 
-    /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody, or if the
-    /// process has no room for the heap to grow.
+    /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
     ///
     /// @param newBytes already charged
     public static boolean hasRoomForClient(long newBytes) {
