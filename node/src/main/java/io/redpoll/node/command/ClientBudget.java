@@ -157,6 +157,11 @@ public final class ClientBudget {
         return session.heldBytes() + session.queuedBytes();
     }
 
+    /// Whether the heap really has room for another connection.
+    public boolean hasRoomForConnection() {
+        return MeasuredHeap.allowsGrowth(heap.usedBytes() + SESSION_BYTES, SESSION_BYTES);
+    }
+
     /// Counts heap memory that cannot be refused: a connection, or messages in a [Mailbox]. Above the limit, the
     /// clients that hold most are closed, and lose their messages.
     ///

@@ -9,6 +9,7 @@ import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MeasuredHeap;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -90,8 +91,15 @@ public final class ScriptCache {
         return keep(evaluate(call, text), true);
     }
 
-    /// @return the script in the cache
+    /// @return the script in the cache; the given one if the heap is too full to keep it
     private synchronized Script keep(Script script, boolean forGood) {
+        if (!scripts.containsKey(script.sha1)
+                && !MeasuredHeap.allowsGrowth(heap.usedBytes() + script.bytes, script.bytes)) {
+            if (forGood) {
+                throw CommandException.NEEDS_TOO_MUCH;
+            }
+            return script;
+        }
         var before = scripts.putIfAbsent(script.sha1, script);
         if (before == null) {
             heap.charge(script.bytes);

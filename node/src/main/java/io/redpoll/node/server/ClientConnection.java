@@ -176,7 +176,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     public void channelActive(ChannelHandlerContext context) {
         if (limits.onlyLoopback() && !ClientAddress.isLoopback(channel)) {
             reject(PROTECTED);
-        } else if (sessions.count() < Math.min(limits.clientsMax(), ClientBudget.CONNECTIONS_MAX)) {
+        } else if (sessions.count() < Math.min(limits.clientsMax(), ClientBudget.CONNECTIONS_MAX)
+                && sessions.budget().hasRoomForConnection()) {
             sessions.budget().charge(ClientBudget.SESSION_BYTES);
             sessions.add(session);
             counted = true;
