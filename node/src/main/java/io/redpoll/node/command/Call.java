@@ -445,11 +445,13 @@ public final class Call implements Arguments {
         return record;
     }
 
-    /// Keeps [#journalAs] from copying long strings, for a caller that never reads the record.
+    /// Keeps the record of [#journalAs] small, for a caller that never reads the record.
     public void discardLongRecords() {
         record.checkGrowth(new RespWriter.GrowthCheck() {
             @Override
-            public void grows(long bytes) {}
+            public void grows(long bytes) {
+                record.truncate(0);
+            }
 
             @Override
             public boolean discards(long bytes) {
