@@ -20,12 +20,10 @@ import io.redpoll.node.store.KeyChangeListener;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;
 import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
@@ -46,9 +44,6 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
     private static final int PARSED_BYTES_MAX = 256 << 10;
 
-    /// The heap of a library's text besides its bytes.
-    private static final int LIBRARY_BYTES = 64;
-
     private final @Nullable Consumer<String> failed;
     private final Clock clock;
     private final CommandFinder finder;
@@ -65,10 +60,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final KeyPositions positions = new KeyPositions();
     private final Slice name = new Slice();
     private final Slice[] touched = new Slice[TOUCHED];
-    private final List<byte[]> libraries = new ArrayList<>();
+    private final ReceivedLibraries libraries = new ReceivedLibraries();
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript script;
-    private long libraryBytes;
 
     /// Creates an applier for journal records that this version wrote, in which every command succeeds.
     ///
@@ -181,7 +175,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             }
             call.begin(session, command, requests, 0);
             if (!isServed && command.name.equals("function|load")) {
-                keepLibrary(call.at(call.count() - 1));
+                libraries.add(call.at(call.count() - 1));
             } else {
                 access.requireLoadRoom(end - address);
                 runAlone(command);
@@ -190,17 +184,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         return (int) (end - address);
     }
 
-    private void keepLibrary(Slice text) {
-        libraryBytes += (long) LIBRARY_BYTES + text.length();
-        if (libraryBytes > HeapBudget.COMMANDS.bytesMax() / 2) {
-            throw new IllegalStateException("the libraries of functions are too large for the heap");
-        }
-        libraries.add(text.toBytes(Integer.MAX_VALUE));
-    }
-
     /// The source code of the function libraries that were in the applied data.
     public List<byte[]> libraries() {
-        return libraries;
+        return libraries.texts();
     }
 
     /// Finds the command that the arguments name.

@@ -4,8 +4,6 @@ import io.redpoll.node.store.Keyspace;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.logging.Level;
@@ -20,6 +18,12 @@ public final class RdbLoad {
     private static final Logger LOG = Logger.getLogger(RdbLoad.class.getName());
     private static final long SUM_BYTES = 1 << 20;
 
+    /// Receives the source text of each library of functions, before the rest of the file is read.
+    @FunctionalInterface
+    public interface LibrarySink {
+        void accept(byte[] text) throws IOException;
+    }
+
     private final Path path;
     private final long address;
     private final RdbReader reader;
@@ -33,7 +37,6 @@ public final class RdbLoad {
     private long sum;
     private long summed;
     private int database;
-    private final List<byte[]> libraries = new ArrayList<>();
     private @Nullable SavedPosition position;
     private BooleanSupplier givenUp = () -> false;
 
@@ -73,7 +76,7 @@ public final class RdbLoad {
     /// @return the size of the file including its checksum; other data may follow it
     /// @throws IOException if the file is damaged, or has data that cannot be loaded; the message names the byte
     ///     and says what to do
-    public long run() throws IOException {
+    public long run(LibrarySink libraries) throws IOException {
         long at = 0;
         try {
             version = RdbHeader.read(address, reader);
@@ -87,7 +90,7 @@ public final class RdbLoad {
                     entry(code);
                 } else {
                     loadPart();
-                    next(code);
+                    next(code, libraries);
                 }
                 if (reader.position() - summed >= SUM_BYTES) {
                     addUp(reader.position());
@@ -117,18 +120,13 @@ public final class RdbLoad {
         return reader.position();
     }
 
-    /// The source texts of the libraries of functions in the file.
-    public List<byte[]> libraries() {
-        return libraries;
-    }
-
     /// The journal position that the file was saved at; null if the file does not contain it.
     @Nullable
     public SavedPosition position() {
         return position;
     }
 
-    private void next(int code) throws RdbException {
+    private void next(int code, LibrarySink libraries) throws IOException, RdbException {
         switch (code) {
             case RdbOpcode.SELECT_DATABASE -> select(reader.count());
             case RdbOpcode.RESIZE_DATABASE -> {
@@ -142,9 +140,7 @@ public final class RdbLoad {
                     reader.count();
                 }
             }
-            case RdbOpcode.FUNCTION -> {
-                libraries.add(reader.text());
-            }
+            case RdbOpcode.FUNCTION -> libraries.accept(reader.text());
             case RdbOpcode.FUNCTION_OF_CANDIDATES ->
                 throw new RdbException("it holds a function as only release candidates of Redis 7.0 wrote it");
             case RdbOpcode.MODULE_AUX ->
@@ -201,11 +197,16 @@ public final class RdbLoad {
             type = reader.oneByte();
         }
         long key = reader.position();
+        long before = reader.expandedPosition();
         reader.skipString();
         reader.skipValue(type);
         part.add(key, reader.position());
-        if (part.isFull()) {
+        boolean isLarge = reader.expandedPosition() - before > loaders.entryBytesMax();
+        if (part.isFull() || isLarge) {
             loadPart();
+            if (isLarge) {
+                loaders.finish();
+            }
             if (givenUp.getAsBoolean()) {
                 throw new IOException("loading was cancelled");
             }

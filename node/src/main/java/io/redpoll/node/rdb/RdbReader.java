@@ -5,6 +5,7 @@ import io.redpoll.node.store.Hashes;
 import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.charset.StandardCharsets;
 
@@ -30,6 +31,9 @@ public final class RdbReader implements AutoCloseable {
 
     /// The longest string that is copied to the heap. It is more than all function libraries may take together.
     private static final int TEXT_BYTES_MAX = 32 << 20;
+
+    /// Its bytes, and a string with two bytes for each character.
+    private static final int COPIES_OF_A_TEXT = 3;
 
     private static final int ENCODED = 3;
     private static final String MODULE_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -67,6 +71,11 @@ public final class RdbReader implements AutoCloseable {
     /// Number of bytes that were read.
     long position() {
         return at - start;
+    }
+
+    /// Like [#position()], plus the decompressed size of the strings that were skipped.
+    long expandedPosition() {
+        return position() + expanded;
     }
 
     /// Reads a type byte and the value after it.
@@ -388,6 +397,9 @@ public final class RdbReader implements AutoCloseable {
         var text = string(second);
         if (text.length() > TEXT_BYTES_MAX) {
             throw new RdbException("a library of functions is longer than " + TEXT_BYTES_MAX + " bytes");
+        }
+        if (text.length() > UNCHECKED_BYTES_MAX && !MeasuredHeap.hasRoom((long) COPIES_OF_A_TEXT * text.length())) {
+            throw new RdbException("a library of functions is too long for the heap");
         }
         return text.toBytes(TEXT_BYTES_MAX);
     }

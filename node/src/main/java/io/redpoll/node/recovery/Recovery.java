@@ -6,6 +6,7 @@ import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.SnapshotConfig;
 import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.dispatch.ReceivedLibraries;
 import io.redpoll.node.dispatch.Replay;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.AofLoader;
@@ -199,9 +200,8 @@ public final class Recovery implements AutoCloseable {
             throw new IOException(path + " is not an RDB file. Move it away, or set dbfilename to another file.");
         }
         var load = newLoad(path, address, size, into, dropsExpired);
-        long bytes = run(load);
+        long bytes = run(load, this::loadLibrary);
         savedPosition = load.position();
-        loadLibraries(load.libraries());
         return bytes;
     }
 
@@ -213,8 +213,8 @@ public final class Recovery implements AutoCloseable {
         return new RdbLoad(path, address, size, into, nowMs, dropsExpired, checksums, reached);
     }
 
-    private long run(RdbLoad load) throws IOException {
-        long bytes = load.run();
+    private long run(RdbLoad load, RdbLoad.LibrarySink sink) throws IOException {
+        long bytes = load.run(sink);
         LOG.log(Level.INFO, "Done loading RDB, keys loaded: {0}, keys expired: {1}.", new Object[] {
             Long.toString(progress.keys()), Long.toString(progress.keysExpired())
         });
@@ -234,8 +234,9 @@ public final class Recovery implements AutoCloseable {
             }
             var load = newLoad(path, mapped.address(), mapped.byteSize(), into, false);
             load.endIf(givenUp);
-            run(load);
-            return load.libraries();
+            var received = new ReceivedLibraries();
+            run(load, received::add);
+            return received.texts();
         }
     }
 
@@ -596,18 +597,16 @@ public final class Recovery implements AutoCloseable {
         forgettingLibraries = forgetting;
     }
 
-    private void loadLibraries(List<byte[]> texts) throws IOException {
-        for (var text : texts) {
-            try {
-                loadingLibrary.accept(text);
-            } catch (CommandException e) {
-                if (!hasStarted || !dispatch.state().is(ServingState.FOLLOWER)) {
-                    throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
-                }
-                // Clients may hold the heap that it needs. A full resynchronization brings it back.
-                LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
-                hasSkippedWrite = true;
+    private void loadLibrary(byte[] text) throws IOException {
+        try {
+            loadingLibrary.accept(text);
+        } catch (CommandException e) {
+            if (!hasStarted || !dispatch.state().is(ServingState.FOLLOWER)) {
+                throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
             }
+            // Clients may hold the heap that it needs. A full resynchronization brings it back.
+            LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
+            hasSkippedWrite = true;
         }
     }
 

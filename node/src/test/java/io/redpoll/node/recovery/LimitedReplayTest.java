@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
@@ -116,15 +117,59 @@ class LimitedReplayTest {
     @ParameterizedTest
     @ValueSource(strings = {"SORT", "EVAL redis.pcall('SORT',unpack(ARGV)) 0"})
     void sortThatDoesNotFitIsNotSkipped(String sort) throws IOException {
-        Files.writeString(
-                directory.resolve("appendonly.aof"),
-                Stream.of("SETRANGE ka 999999 x", "RPUSH l" + " a".repeat(400), sort + " l BY k* ALPHA STORE d")
-                        .map(line -> AcknowledgedWrites.resp(line.split(" ", -1)))
-                        .collect(Collectors.joining()));
+        writeFile(Stream.of("SETRANGE ka 999999 x", "RPUSH l" + " a".repeat(400), sort + " l BY k* ALPHA STORE d"));
 
         var failure = assertThrows(IOException.class, () -> startMaster().close());
 
         assertTrue(failure.getMessage().contains("does not fit into the memory limit"), failure.getMessage());
+    }
+
+    private void writeFile(Stream<String> commands) throws IOException {
+        Files.writeString(
+                directory.resolve("appendonly.aof"),
+                commands.map(line -> AcknowledgedWrites.resp(line.split(" ", -1)))
+                        .collect(Collectors.joining()));
+    }
+
+    @Test
+    void replayDoesNotRepeatLongNamesForEachClaimedEntry() throws IOException {
+        var ids = IntStream.rangeClosed(1, 1_000).mapToObj(Integer::toString).toList();
+        var consumer = "c".repeat(300_000);
+
+        writeFile(Stream.concat(
+                ids.stream().map(id -> "XADD s " + id + " f v"),
+                Stream.of("XGROUP CREATE s g 0", "XCLAIM s g " + consumer + " 0 " + String.join(" ", ids) + " FORCE")));
+
+        assertAfterRestart(":1", "XACK s g 1000");
+    }
+
+    @Test
+    void largeValuesOfAnRdbFileAreLoadedOneAtATime() throws IOException {
+        try (var master = new NodeProcess(directory);
+                var client = new RespClient(master.port)) {
+            for (int i = 0; i < 4; i++) {
+                client.ask("SETRANGE " + i + " 100000000 x");
+            }
+            assertEquals("+OK", client.ask("SAVE"));
+        }
+
+        assertAfterRestart(":4", "DBSIZE");
+    }
+
+    @Test
+    void libraryIsLoadedBeforeTheTextsOfLaterOnesAreRead() throws IOException {
+        var load = "FUNCTION LOAD \"#!lua name=%s\\n%s\\nredis.register_function('%1$s', function() return 1 end)\"";
+        try (var master = new NodeProcess(directory);
+                var client = new RespClient(master.port)) {
+            var needsMuch = "local s, t = 'x', {} for i = 1, 18 do s = s .. s end for i = 1, 112 do t[i] = s .. i end";
+            assertEquals("$first", client.ask(load.formatted("first", needsMuch)));
+            for (int i = 0; i < 20; i++) {
+                assertEquals("$f" + i, client.ask(load.formatted("f" + i, "--" + "x".repeat(1_000_000))));
+            }
+            assertEquals("+OK", client.ask("SAVE"));
+        }
+
+        assertAfterRestart(":1", "FCALL first 0");
     }
 
     @Test

@@ -268,7 +268,7 @@ class RdbLoadTest {
                             true,
                             checksums,
                             new LoadProgress(NOW_MS, file.length))
-                    .run();
+                    .run(_ -> {});
         }
     }
 

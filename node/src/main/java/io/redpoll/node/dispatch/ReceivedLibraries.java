@@ -1,0 +1,41 @@
+package io.redpoll.node.dispatch;
+
+import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The source texts of the libraries of functions in a master's snapshot. They are loaded only when the snapshot is
+/// complete, because functions do not belong to a keyspace. Used by one thread.
+public final class ReceivedLibraries {
+    /// The heap of a text besides its bytes.
+    private static final int TEXT_BYTES = 64;
+
+    private final List<byte[]> texts = new ArrayList<>();
+    private long bytes;
+
+    /// Adds a text, which the caller must not change afterwards.
+    ///
+    /// @throws IllegalStateException if the texts are too large for the heap
+    public void add(byte[] text) {
+        requireRoom(text.length);
+        texts.add(text);
+    }
+
+    /// Like [#add(byte[])], with a copy.
+    void add(Slice text) {
+        requireRoom(text.length());
+        texts.add(text.toBytes(Integer.MAX_VALUE));
+    }
+
+    private void requireRoom(long length) {
+        bytes += TEXT_BYTES + length;
+        if (bytes > HeapBudget.COMMANDS.bytesMax() / 2) {
+            throw new IllegalStateException("the libraries of functions are too large for the heap");
+        }
+    }
+
+    public List<byte[]> texts() {
+        return texts;
+    }
+}
