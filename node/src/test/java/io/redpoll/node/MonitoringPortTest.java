@@ -184,6 +184,17 @@ class MonitoringPortTest {
                 socket.setSSLParameters(longHello);
                 assertThrows(IOException.class, socket::startHandshake);
             }
+
+            try (var socket =
+                    (SSLSocket) authority.client(null).getSocketFactory().createSocket("localhost", port)) {
+                assertThrows(IOException.class, () -> {
+                    for (int i = 0; i < 200; i++) {
+                        socket.startHandshake(); // requests new keys
+                    }
+                    socket.getOutputStream().write("GET /metrics HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+                    socket.getInputStream().skipNBytes(1);
+                });
+            }
         }
     }
 

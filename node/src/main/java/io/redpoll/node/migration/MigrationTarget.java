@@ -29,10 +29,10 @@ final class MigrationTarget implements AutoCloseable {
     private static final int LINE_BYTES_MAX = 4096;
     private static final int PART_BYTES = 1 << 20;
 
-    /// The same as [#socket], or the connection below TLS.
+    /// The connection below TLS, if there is TLS.
     private final Socket plain;
 
-    private final Socket socket;
+    private final OutgoingSocket.Streams streams;
     private final InputStream in;
     private final OutputStream out;
     private final ScheduledExecutorService timer;
@@ -41,14 +41,14 @@ final class MigrationTarget implements AutoCloseable {
     private boolean reading;
     private volatile long usedAtNs;
 
-    private MigrationTarget(Socket plain, Socket socket, long timeoutMs, ScheduledExecutorService timer)
-            throws IOException {
+    private MigrationTarget(
+            Socket plain, OutgoingSocket.Streams streams, long timeoutMs, ScheduledExecutorService timer) {
         this.plain = plain;
-        this.socket = socket;
+        this.streams = streams;
         this.timeoutMs = timeoutMs;
         this.timer = timer;
-        this.in = new BufferedInputStream(socket.getInputStream());
-        this.out = new BufferedOutputStream(socket.getOutputStream(), 1 << 16);
+        this.in = new BufferedInputStream(streams.in());
+        this.out = new BufferedOutputStream(streams.out(), 1 << 16);
     }
 
     /// @param timer ends a write if the other server stops reading
@@ -71,7 +71,7 @@ final class MigrationTarget implements AutoCloseable {
     /// Sets how long each step may take.
     void timeoutMs(long milliseconds) throws IOException {
         timeoutMs = milliseconds;
-        socket.setSoTimeout((int) milliseconds);
+        plain.setSoTimeout((int) milliseconds);
     }
 
     int database() {
@@ -204,7 +204,7 @@ final class MigrationTarget implements AutoCloseable {
     @Override
     public void close() {
         try {
-            socket.close();
+            streams.close();
         } catch (IOException e) {
             // The connection is being discarded, so the error does not matter.
             return;

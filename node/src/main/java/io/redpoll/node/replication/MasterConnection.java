@@ -21,7 +21,8 @@ final class MasterConnection implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    private final Socket socket;
+    private final Socket plain;
+    private final OutgoingSocket.Streams streams;
     private final InputStream in;
 
     /// Connects, and logs in if there is a password (`masteruser`, `masterauth`).
@@ -31,12 +32,13 @@ final class MasterConnection implements AutoCloseable {
     /// @param timeoutMs the timeout for connecting and for each reply
     MasterConnection(OutgoingSocket plain, Leader master, ReplicationConfig config, TlsContext tls, int timeoutMs)
             throws IOException {
+        this.plain = plain;
         try {
             plain.connect(HostLookups.MEMBERS.resolve(master.host(), master.port(), timeoutMs), timeoutMs);
             plain.setTcpNoDelay(true);
             plain.setSoTimeout(timeoutMs);
-            socket = tls.toServer(plain, master.host(), master.port());
-            in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
+            streams = tls.toServer(plain, master.host(), master.port());
+            in = new BufferedInputStream(streams.in(), BUFFER_BYTES);
             login(config);
         } catch (IOException | RuntimeException e) {
             plain.close();
@@ -81,7 +83,7 @@ final class MasterConnection implements AutoCloseable {
     }
 
     private synchronized void send(byte[] bytes) throws IOException {
-        socket.getOutputStream().write(bytes);
+        streams.out().write(bytes);
     }
 
     /// The data from the master.
@@ -91,13 +93,13 @@ final class MasterConnection implements AutoCloseable {
 
     /// @param timeoutMs after this time without data, reading fails
     void timeoutMs(int timeoutMs) throws IOException {
-        socket.setSoTimeout(timeoutMs);
+        plain.setSoTimeout(timeoutMs);
     }
 
     @Override
     public void close() {
         try {
-            socket.close();
+            streams.close();
         } catch (IOException e) {
             // The socket is closed even if this fails.
         }

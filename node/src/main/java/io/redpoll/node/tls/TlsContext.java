@@ -10,9 +10,9 @@ import io.netty.handler.ssl.SslHandler;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.config.TlsConfig.ClientName;
+import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.OutgoingSocket;
 import java.io.IOException;
-import java.net.Socket;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
@@ -218,9 +218,9 @@ public final class TlsContext implements AutoCloseable {
     /// Encrypts a connection to the clients' port of another server, if TLS is used between servers.
     ///
     /// @param connected the plain socket, with a timeout for the handshake; closing the result closes it, too
-    public Socket toServer(OutgoingSocket connected, String host, int port) throws IOException {
+    public OutgoingSocket.Streams toServer(OutgoingSocket connected, String host, int port) throws IOException {
         var context = toServers();
-        return context == null ? connected : connected.encrypt(context.context(), host, port);
+        return context == null ? connected.plain() : connected.encrypt(context.context(), host, port);
     }
 
     /// The user name in a client's certificate; null if the certificate has none, or if user names are not taken from

@@ -194,22 +194,22 @@ class TlsStrangersTest {
         }
     }
 
-    /// Requests for new keys stand in for the parts of a long handshake message, which no client library sends.
+    /// The JDK keeps each request for new keys, so commands in between do not reset the limit.
     @Test
     void theJdksTlsLimitsHandshakeMessagesAfterTheHandshake() throws IOException {
         try (var server = new TlsServer(directory, "--tls-ciphersuites", "TLS_AES_256_GCM_SHA384");
                 var socket = (SSLSocket) server.client().getSocketFactory().createSocket("localhost", server.port())) {
             var client = new RespClient(socket);
-            for (int i = 0; i < 300; i++) {
+            for (int i = 0; i < 90; i++) {
                 socket.startHandshake();
                 assertEquals("+PONG", client.ask("PING"));
             }
             assertThrows(IOException.class, () -> {
-                for (int i = 0; i < 300; i++) {
+                for (int i = 0; i < 100; i++) {
                     socket.startHandshake();
-                }
-                if (client.ask("PING").equals("(closed)")) {
-                    throw new EOFException();
+                    if (client.ask("PING").equals("(closed)")) {
+                        throw new EOFException();
+                    }
                 }
             });
         }

@@ -1,6 +1,7 @@
 package io.redpoll.node.tls;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,12 +21,14 @@ import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import javax.net.ssl.SSLServerSocket;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +38,14 @@ class OutgoingHandshakeTest {
     private static final String HOST = "127.0.0.1";
     private static final String REPLY = "-ERR after the handshake\r\n";
     private static final String TOO_LONG = "the handshake exceeds 40960 bytes";
+
+    private static final String TOO_MANY = "the TLS messages after the handshake exceed 40960 bytes";
+
+    /// So many of the smallest TLS messages exceed the limit.
+    private static final int MESSAGE_COUNT = 2_000;
+
+    /// With the padding of the JDK.
+    private static final int KEY_UPDATE_BYTES = 43;
 
     /// The JDK accepts a message of up to 32 KiB, and a handshake has two of this size.
     private static final int HOSTILE_BYTES = 24_000;
@@ -66,12 +77,63 @@ class OutgoingHandshakeTest {
         }
     }
 
+    /// Requests for new keys stand in for session tickets, of which the JDK's server sends at most 127.
+    @Test
+    void endlessHandshakeMessagesFailAConnectionEvenWithDataInBetween() throws Exception {
+        try (var server = serve("TLSv1.3", NAME_BYTES, (client, plain) -> {
+            for (int i = 0; i < MESSAGE_COUNT; i++) {
+                requestNewKeys(client, plain);
+                client.getOutputStream().write('+');
+            }
+        })) {
+            var failure = assertThrows(IOException.class, () -> readOverSocket(server, MESSAGE_COUNT));
+            assertEquals(TOO_MANY, failure.getMessage());
+            var reason = failureOfCall(server);
+            assertTrue(reason.contains(TOO_MANY), reason);
+        }
+    }
+
+    @Test
+    void someNewKeysAndMuchDataAreAccepted() throws Exception {
+        var data = new byte[20_000];
+        try (var server = serve("TLSv1.3", NAME_BYTES, (client, plain) -> {
+            for (int i = 0; i < 100; i++) {
+                requestNewKeys(client, plain);
+                client.getOutputStream().write(data);
+            }
+        })) {
+            assertTrue(
+                    readOverSocket(server, 100 * data.length + REPLY.length()).endsWith(REPLY));
+        }
+        try (var server = serve("TLSv1.3", NAME_BYTES, OutgoingHandshakeTest::requestNewKeys)) {
+            assertEquals("ERR after the handshake", failureOfCall(server));
+        }
+    }
+
+    @Test
+    void aRenegotiationIsRefused() throws Exception {
+        try (var server = serve("TLSv1.2", NAME_BYTES, (client, _) -> client.startHandshake())) {
+            assertThrows(IOException.class, () -> readOverSocket(server));
+            assertNotEquals("ERR after the handshake", failureOfCall(server));
+        }
+    }
+
+    /// Waits for the answer, so that the client has no reason to close the connection for unsent ones.
+    private static void requestNewKeys(SSLSocket client, Socket plain) throws IOException {
+        client.startHandshake();
+        plain.getInputStream().skipNBytes(KEY_UPDATE_BYTES);
+    }
+
     private String readOverSocket(ServerSocket server) throws IOException {
+        return readOverSocket(server, REPLY.length());
+    }
+
+    private String readOverSocket(ServerSocket server, int bytes) throws IOException {
         try (var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
             var in = plain.encrypt(client().context(), HOST, server.getLocalPort())
-                    .getInputStream();
-            return new String(in.readNBytes(REPLY.length()), StandardCharsets.UTF_8);
+                    .in();
+            return new String(in.readNBytes(bytes), StandardCharsets.UTF_8);
         }
     }
 
@@ -97,8 +159,17 @@ class OutgoingHandshakeTest {
                 .build();
     }
 
-    /// A server whose certificate and whose list of authorities each have about this many bytes.
+    /// What the server does between the handshake and its reply.
+    private interface Prelude {
+        void run(SSLSocket client, Socket plain) throws IOException;
+    }
+
     private ServerSocket serve(String protocol, int bytes) throws Exception {
+        return serve(protocol, bytes, (_, _) -> {});
+    }
+
+    /// A server whose certificate and whose list of authorities each have about this many bytes.
+    private ServerSocket serve(String protocol, int bytes, Prelude prelude) throws Exception {
         var own = new TestAuthority(directory, "authority").issueWithManyNames("server", bytes);
         var authorities = new X509Certificate[bytes / NAME_BYTES];
         for (int i = 0; i < authorities.length; i++) {
@@ -108,20 +179,22 @@ class OutgoingHandshakeTest {
                 .sslProvider(SslProvider.JDK)
                 .trustManager(authorities)
                 .build();
-        var server = (SSLServerSocket) tls.context()
-                .getServerSocketFactory()
-                .createServerSocket(Ports.take(), 1, InetAddress.getLoopbackAddress());
-        server.setEnabledProtocols(new String[] {protocol});
-        server.setWantClientAuth(true);
-        Thread.ofVirtual().start(() -> reply(server));
+        var server = new ServerSocket(Ports.take(), 1, InetAddress.getLoopbackAddress());
+        Thread.ofVirtual().start(() -> reply(server, tls.context(), protocol, prelude));
         return server;
     }
 
-    private static void reply(ServerSocket server) {
+    private static void reply(ServerSocket server, SSLContext tls, String protocol, Prelude prelude) {
         while (!server.isClosed()) {
-            try (var client = server.accept()) {
+            try (var plain = server.accept()) {
+                plain.setTcpNoDelay(true);
+                var client = (SSLSocket) tls.getSocketFactory().createSocket(plain, null, true);
+                client.setEnabledProtocols(new String[] {protocol});
+                client.setWantClientAuth(true);
+                client.startHandshake();
+                prelude.run(client, plain);
                 client.getOutputStream().write(REPLY.getBytes(StandardCharsets.UTF_8));
-                client.getInputStream().readAllBytes();
+                plain.getInputStream().readAllBytes();
             } catch (IOException closed) {
                 // The client has refused the handshake, or the test is over.
             }

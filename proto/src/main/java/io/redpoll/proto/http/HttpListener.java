@@ -13,6 +13,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.redpoll.proto.net.HandshakeLimit;
+import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -108,7 +109,7 @@ public final class HttpListener implements AutoCloseable {
         }
         if (tls != null) {
             var limit = new HandshakeLimit(HANDSHAKE_BYTES_MAX, _ -> true);
-            channel.pipeline().addLast(new KeyUpdateLimit(), limit, tls.newHandler(channel.alloc()));
+            channel.pipeline().addLast(new KeyUpdateLimit(), limit, new JdkSslHandler(tls.newEngine(channel.alloc())));
         }
         var connection = new HttpConnection(channel, limits, handler, threads, connections::remove);
         connections.add(connection);

@@ -1,25 +1,51 @@
 package io.redpoll.proto.net;
 
-import java.io.FilterInputStream;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
-/// A blocking connection to another server, whose TLS handshake has the limits of [HandshakeLimit#outgoing()].
+/// A blocking connection to another server, with the TLS limits of [HandshakeLimit#outgoing()] and [JdkSslHandler].
+///
+/// One thread reads at a time.
 public final class OutgoingSocket extends Socket {
+    /// A TLS record starts with its type (1 byte), the version (2), and the length of the rest (2).
+    private static final int HEADER_BYTES = 5;
+
+    private static final int LENGTH_OFFSET = 3;
+
     private final OutgoingCharge charge = new OutgoingCharge();
     private volatile boolean isInHandshake;
-    private int handshakeBytes;
 
-    /// Runs the handshake on the connected socket. Closing the returned socket closes this one, too.
-    public Socket encrypt(SSLContext context, String host, int port) throws IOException {
+    /// Whether the JDK has returned data from the last record that it has read.
+    private boolean recordHasData;
+
+    /// The data of a connection, with or without TLS. The timeout of the socket applies to `in`.
+    public record Streams(InputStream in, OutputStream out) implements Closeable {
+        /// Closes the socket, too.
+        @Override
+        public void close() throws IOException {
+            out.close();
+        }
+    }
+
+    /// The streams of the connected socket, without TLS.
+    public Streams plain() throws IOException {
+        return new Streams(getInputStream(), getOutputStream());
+    }
+
+    /// Runs the handshake on the connected socket.
+    public Streams encrypt(SSLContext context, String host, int port) throws IOException {
         isInHandshake = true;
         try {
             var encrypted = (SSLSocket) context.getSocketFactory().createSocket(this, host, port, true);
             encrypted.startHandshake();
-            return encrypted;
+            encrypted.setEnabledProtocols(new String[0]); // refuses a renegotiation
+            return new Streams(new Decrypted(encrypted.getInputStream()), encrypted.getOutputStream());
         } finally {
             isInHandshake = false;
             charge.release();
@@ -28,34 +54,98 @@ public final class OutgoingSocket extends Socket {
 
     @Override
     public InputStream getInputStream() throws IOException {
-        return isInHandshake ? new Counted(super.getInputStream()) : super.getInputStream();
+        return isInHandshake ? new Records(super.getInputStream()) : super.getInputStream();
     }
 
-    /// Charges bytes before the JDK parses them, because many threads may do that at once.
-    private final class Counted extends FilterInputStream {
-        Counted(InputStream plain) {
-            super(plain);
+    private static int readByte(InputStream in) throws IOException {
+        var one = new byte[1];
+        return in.read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+    }
+
+    /// The bytes that the JDK reads, one record after the other.
+    ///
+    /// Reports no available bytes, because the JDK would skip them when it closes, for as long as the server sends.
+    private final class Records extends InputStream {
+        private final InputStream plain;
+        private final PostHandshakeLimit limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
+        private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        private int handshakeBytes;
+        private int recordBytes;
+
+        Records(InputStream plain) {
+            this.plain = plain;
         }
 
         @Override
         public int read() throws IOException {
-            int value = in.read();
-            count(1);
-            return value;
+            return readByte(this);
         }
 
         @Override
         public int read(byte[] bytes, int offset, int length) throws IOException {
-            int count = in.read(bytes, offset, length);
-            count(Math.max(count, 0));
+            return isInHandshake ? readHandshake(bytes, offset, length) : readRecord(bytes, offset, length);
+        }
+
+        /// Charges bytes before the JDK parses them, because many threads may do that at once.
+        private int readHandshake(byte[] bytes, int offset, int length) throws IOException {
+            int count = plain.read(bytes, offset, length);
+            handshakeBytes += Math.max(count, 0);
+            HandshakeLimit.check(handshakeBytes, OutgoingCharge.BYTES_MAX, charge);
             return count;
         }
 
-        private void count(int bytes) throws IOException {
-            if (isInHandshake) {
-                handshakeBytes += bytes;
-                HandshakeLimit.check(handshakeBytes, OutgoingCharge.BYTES_MAX, charge);
+        /// Counts a record when the JDK asks for the next one. By then it has returned all data of the record.
+        private int readRecord(byte[] bytes, int offset, int length) throws IOException {
+            if (missingBytes() == 0) {
+                limit.addRecord(recordBytes, recordHasData);
+                recordBytes = 0;
+                recordHasData = false;
             }
+            int count = plain.read(bytes, offset, Math.min(length, missingBytes()));
+            if (count > 0) {
+                if (recordBytes < HEADER_BYTES) {
+                    header.put(recordBytes, bytes, offset, count);
+                }
+                recordBytes += count;
+            }
+            return count;
+        }
+
+        /// The rest of the header, or else of the record.
+        private int missingBytes() {
+            int bodyBytes = recordBytes < HEADER_BYTES ? 0 : header.getChar(LENGTH_OFFSET);
+            return HEADER_BYTES + bodyBytes - recordBytes;
+        }
+    }
+
+    /// The data that the JDK returns.
+    private final class Decrypted extends InputStream {
+        private final InputStream data;
+
+        Decrypted(InputStream data) {
+            this.data = data;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return readByte(this);
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            int count = data.read(bytes, offset, length);
+            recordHasData |= count > 0;
+            return count;
+        }
+
+        @Override
+        public int available() throws IOException {
+            return data.available();
+        }
+
+        @Override
+        public void close() throws IOException {
+            data.close();
         }
     }
 }

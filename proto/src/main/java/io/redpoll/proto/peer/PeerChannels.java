@@ -20,6 +20,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.HostLookups;
+import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.NodeEntry;
@@ -117,7 +118,7 @@ public final class PeerChannels {
                     .addLast(
                             new KeyUpdateLimit(),
                             HandshakeLimit.outgoing(),
-                            encryption.newHandler(socket.alloc(), host, port));
+                            new JdkSslHandler(encryption.newEngine(socket.alloc(), host, port)));
         }
         socket.pipeline().addLast(new UpgradeHandshake(login.get(), request, encryption != null));
         if (isBounded) {

@@ -8,7 +8,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +20,7 @@ public final class RespClient implements AutoCloseable {
 
     private static final int ELEMENTS_MAX = 16;
 
-    private final Socket socket;
+    private final OutgoingSocket.Streams streams;
     private final InputStream in;
 
     /// Connects.
@@ -33,8 +32,8 @@ public final class RespClient implements AutoCloseable {
             connected.connect(HostLookups.MEMBERS.resolve(host, port, timeoutMs), timeoutMs);
             connected.setSoTimeout(timeoutMs);
             connected.setTcpNoDelay(true);
-            socket = tls.toServer(connected, host, port);
-            in = new BufferedInputStream(new Throttled(socket.getInputStream()));
+            streams = tls.toServer(connected, host, port);
+            in = new BufferedInputStream(new Throttled(streams.in()));
         } catch (IOException failed) {
             connected.close();
             throw failed;
@@ -57,7 +56,7 @@ public final class RespClient implements AutoCloseable {
     /// The reply as text: a simple string, number or error with its type character; the content of a bulk string; or
     /// the first element of an array.
     public String ask(String... words) throws IOException {
-        socket.getOutputStream().write(encoded(words));
+        streams.out().write(encoded(words));
         var reply = next();
         return reply.isEmpty() ? "" : reply.getFirst();
     }
@@ -130,7 +129,7 @@ public final class RespClient implements AutoCloseable {
     @Override
     public void close() {
         try {
-            socket.close();
+            streams.close();
         } catch (IOException alreadyGone) {
             // The connection was not needed any more.
         }

@@ -10,6 +10,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.HostLookups;
+import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.sentinel.state.Directives;
 import java.net.InetAddress;
@@ -123,7 +124,7 @@ final class RespProbe implements Probe {
                             var encrypted = tls.toServers();
                             if (encrypted != null) {
                                 beginning.pipeline().addLast(new KeyUpdateLimit(), HandshakeLimit.outgoing());
-                                beginning.pipeline().addLast(encrypted.newHandler(beginning.alloc()));
+                                beginning.pipeline().addLast(new JdkSslHandler(encrypted.newEngine(beginning.alloc())));
                             }
                             beginning.pipeline().addLast(new ReplyDecoder(), Connection.this);
                         }

@@ -11,19 +11,27 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.resolver.AddressResolver;
 import io.netty.resolver.AddressResolverGroup;
 import io.netty.util.concurrent.EventExecutor;
+import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.sentinel.state.Directives;
+import io.redpoll.testing.TestAuthority;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class RespProbeTest {
     @Test
@@ -76,6 +84,61 @@ class RespProbeTest {
             }
         } catch (IOException closed) {
             // The test has ended.
+        }
+    }
+
+    @Test
+    void endlessTlsMessagesBreakTheConnection(@TempDir Path directory) throws Exception {
+        var authority = new TestAuthority(directory, "authority");
+        var own = authority.issue("server");
+        var directives = List.of(
+                "--tls-replication", "yes",
+                "--tls-cert-file", own.certificate().toString(),
+                "--tls-key-file", own.key().toString(),
+                "--tls-ca-cert-file", authority.certificate().toString());
+        var outcome = new CompletableFuture<String>();
+        try (var loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+                var tls = new TlsContext();
+                var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+            tls.configure(TlsConfig.read(ConfigLines.of(directives), directory));
+            Thread.ofVirtual().start(() -> requestNewKeysAndReply(server, authority.client(own)));
+            new RespProbe(
+                            new Bootstrap().group(loops).channel(NioSocketChannel.class),
+                            "127.0.0.1",
+                            server.getLocalPort(),
+                            tls,
+                            () -> new Directives(1, 1_000, 1, 1_000, "", "", true),
+                            new Probe.Listener<>() {
+                                @Override
+                                public void answered(String reply) {
+                                    outcome.complete(reply);
+                                }
+
+                                @Override
+                                public void broke(boolean refused) {
+                                    outcome.complete("broken");
+                                }
+                            },
+                            () -> RespClient.encoded("PING"))
+                    .ask();
+            assertEquals("broken", outcome.get(30, TimeUnit.SECONDS));
+        }
+    }
+
+    /// Waits for each answer, so that the probe has no reason to close the connection for unsent ones.
+    private static void requestNewKeysAndReply(ServerSocket server, SSLContext tls) {
+        int answerBytes = 43;
+        try (var plain = server.accept()) {
+            var connection = (SSLSocket) tls.getSocketFactory().createSocket(plain, null, true);
+            connection.startHandshake();
+            for (int i = 0; i < 2_000; i++) {
+                connection.startHandshake();
+                plain.getInputStream().skipNBytes(answerBytes);
+            }
+            connection.getOutputStream().write("+PONG\r\n".getBytes(US_ASCII));
+            plain.getInputStream().readAllBytes();
+        } catch (IOException closed) {
+            // The probe has closed the connection.
         }
     }
 

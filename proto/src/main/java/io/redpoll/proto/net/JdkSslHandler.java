@@ -1,0 +1,74 @@
+package io.redpoll.proto.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.SslHandler;
+import java.util.List;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+
+/// Encrypts a connection with the JDK's engine, and closes it if the peer exceeds the [PostHandshakeLimit].
+///
+/// An outgoing connection also fails if the server starts a TLS 1.2 renegotiation, which would not be charged.
+public final class JdkSslHandler extends SslHandler {
+    private final DataWatch watch = new DataWatch();
+    private final PostHandshakeLimit limit;
+
+    public JdkSslHandler(SSLEngine engine) {
+        super(engine);
+        if (engine.getUseClientMode()) {
+            limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
+            // Without a protocol, no further handshake can start. New keys and tickets of TLS 1.3 need none.
+            handshakeFuture().addListener(_ -> engine.setEnabledProtocols(new String[0]));
+        } else {
+            limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX);
+        }
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) throws Exception {
+        super.handlerAdded(context);
+        context.pipeline().addAfter(context.name(), null, watch);
+    }
+
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) throws Exception {
+        if (message instanceof ByteBuf data) {
+            limit.addTraffic(data.readableBytes());
+        }
+        super.write(context, message, promise);
+    }
+
+    /// With the JDK's engine, each call decodes at most one record.
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws SSLException {
+        boolean isEstablished = handshakeFuture().isDone();
+        int start = in.readerIndex();
+        watch.hasData = false;
+        super.decode(context, in, out);
+        if (isEstablished) {
+            try {
+                limit.addRecord(in.readerIndex() - start, watch.hasData);
+            } catch (SSLException refused) {
+                if (engine().getUseClientMode()) {
+                    context.fireExceptionCaught(refused); // the caller reports why its connection has failed
+                }
+                context.close();
+                HandshakeLimit.dropEngine(context.channel());
+            }
+        }
+    }
+
+    /// Static, so that it does not keep the engine alive.
+    private static final class DataWatch extends ChannelInboundHandlerAdapter {
+        boolean hasData;
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object data) {
+            hasData = true;
+            context.fireChannelRead(data);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.redpoll.proto.net;
+
+import io.redpoll.proto.process.MeasuredHeap;
+import javax.net.ssl.SSLException;
+
+/// Limits the TLS records without data that a connection receives after its handshake. Used by one thread at a time.
+///
+/// The JDK keeps every session ticket and every request for new keys in the heap until the connection is closed. So
+/// the limit is for the whole connection, and data in between does not reset it. It counts bytes, because the type of
+/// a record is encrypted, and one record can hold hundreds of messages.
+final class PostHandshakeLimit {
+    /// Enough for 95 to 150 requests for new keys.
+    static final int FROM_CLIENT_BYTES_MAX = 4 << 10;
+
+    /// Enough for two session tickets, each of which may contain the longest chain of this process.
+    static final int FROM_SERVER_BYTES_MAX = 40 << 10;
+
+    /// The limit grows by one byte for this much traffic. A real peer changes its keys after 2^24 records at the
+    /// earliest (RFC 8446, section 5.5). These have at least 368 MiB, and the request has 27 to 43 bytes.
+    static final int TRAFFIC_PER_BYTE = 8 << 20;
+
+    private final int bytesMax;
+    private long trafficBytes;
+    private long bytesWithoutData;
+
+    PostHandshakeLimit(int bytesMax) {
+        this.bytesMax = bytesMax;
+    }
+
+    /// Counts data that was sent or received.
+    void addTraffic(int bytes) {
+        trafficBytes += bytes;
+    }
+
+    /// Counts a record that the JDK has processed.
+    ///
+    /// @throws SSLException if the connection must be closed
+    void addRecord(int bytes, boolean hasData) throws SSLException {
+        if (hasData) {
+            addTraffic(bytes);
+            return;
+        }
+        bytesWithoutData += bytes;
+        long excessBytes = bytesWithoutData - trafficBytes / TRAFFIC_PER_BYTE;
+        if (excessBytes > bytesMax) {
+            throw new SSLException("the TLS messages after the handshake exceed " + bytesMax + " bytes");
+        }
+        long factor = HandshakeLimit.JDK_HEAP_PER_BYTE;
+        if (excessBytes > OutgoingCharge.UNCHARGED_BYTES_MAX
+                && !MeasuredHeap.allowsGrowth(factor * bytesWithoutData, factor * bytes)) {
+            throw new SSLException("no memory for " + bytesWithoutData + " bytes of TLS messages after the handshake");
+        }
+    }
+}
