@@ -169,11 +169,9 @@ final class MigrationTarget implements AutoCloseable {
             if (line.length() == LINE_BYTES_MAX) {
                 throw new IOException("the reply is too long for a single line");
             }
-            if (next != '\r') {
-                line.append((char) next);
-            }
+            line.append((char) next);
         }
-        return line.toString();
+        return line.toString().replace("\r", "");
     }
 
     /// Ends a write in progress, and lets all later ones fail.
