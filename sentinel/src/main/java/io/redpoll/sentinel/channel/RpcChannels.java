@@ -132,13 +132,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private HostLookups lookupsFor(String host) {
-        var state = states.get();
-        boolean isKnown =
-                state.sentinels().stream().anyMatch(other -> other.getHost().equals(host))
-                        || state.shards().stream()
-                                .anyMatch(shard -> shard.nodes().stream()
-                                        .anyMatch(node -> node.getHost().equals(host)));
-        return isKnown ? HostLookups.MEMBERS : HostLookups.STRANGERS;
+        return states.get().hasHost(host) ? HostLookups.MEMBERS : HostLookups.STRANGERS;
     }
 
     /// Sets the state whose nodes and sentinels always keep their channels, and whose names are not strangers.

@@ -12,9 +12,11 @@ import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /// The state that the group has committed, at one moment. Immutable, so that every thread can read it without a lock.
 ///
@@ -29,6 +31,7 @@ public final class ControlState {
     private final List<Shard> shards;
     private final Map<String, NodeEntry> nodeOfId;
     private final Map<String, Shard> shardOfName;
+    private final Set<String> hosts = new HashSet<>();
 
     public ControlState(ControlSnapshot snapshot) {
         this.snapshot = snapshot;
@@ -36,6 +39,8 @@ public final class ControlState {
         this.shards = shardsOf(snapshot, nodeOfId);
         this.shardOfName = HashMap.newHashMap(shards.size());
         shards.forEach(shard -> shardOfName.putIfAbsent(shard.name(), shard));
+        shards.forEach(shard -> shard.nodes().forEach(node -> hosts.add(node.getHost())));
+        snapshot.getMap().getSentinelsList().forEach(sentinel -> hosts.add(sentinel.getHost()));
     }
 
     public static ControlState empty() {
@@ -110,6 +115,11 @@ public final class ControlState {
 
     public List<SentinelEntry> sentinels() {
         return map().getSentinelsList();
+    }
+
+    /// Whether a sentinel or a node of a shard has this host.
+    public boolean hasHost(String host) {
+        return hosts.contains(host);
     }
 
     /// The monitored masters, then the cluster's shards.
