@@ -185,14 +185,16 @@ class MonitoringPortTest {
                 assertThrows(IOException.class, socket::startHandshake);
             }
 
-            try (var socket =
-                    (SSLSocket) authority.client(null).getSocketFactory().createSocket("localhost", port)) {
+            try (var plain = new Socket("localhost", port)) {
+                var socket = (SSLSocket)
+                        authority.client(null).getSocketFactory().createSocket(plain, "localhost", port, true);
+                socket.startHandshake();
+                int answerBytes = 43;
                 assertThrows(IOException.class, () -> {
                     for (int i = 0; i < 200; i++) {
                         socket.startHandshake(); // requests new keys
+                        plain.getInputStream().skipNBytes(answerBytes);
                     }
-                    socket.getOutputStream().write("GET /metrics HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                    socket.getInputStream().skipNBytes(1);
                 });
             }
         }
