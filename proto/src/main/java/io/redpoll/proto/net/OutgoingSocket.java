@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 
-/// A blocking connection to another server, with the TLS limits of [HandshakeLimit#outgoing()] and [JdkSslHandler].
+/// A blocking connection to a server, with the TLS limits of [HandshakeLimit#outgoing()] and [JdkSslHandler].
 ///
 /// One thread reads at a time.
 public final class OutgoingSocket extends Socket {
@@ -64,7 +64,7 @@ public final class OutgoingSocket extends Socket {
 
     /// The bytes that the JDK reads, one record after the other.
     ///
-    /// Reports no available bytes, because the JDK would skip them when it closes, for as long as the server sends.
+    /// Reports no available bytes, because the JDK would skip them when it closes, as long as the server sends.
     private final class Records extends InputStream {
         private final InputStream plain;
         private final PostHandshakeLimit limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);

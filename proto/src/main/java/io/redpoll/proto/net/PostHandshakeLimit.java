@@ -3,11 +3,11 @@ package io.redpoll.proto.net;
 import io.redpoll.proto.process.MeasuredHeap;
 import javax.net.ssl.SSLException;
 
-/// Limits the TLS records without data that a connection receives after its handshake. Used by one thread at a time.
+/// Limits the TLS records without data that arrive after the handshake. Used by one thread at a time.
 ///
-/// The JDK keeps every session ticket and every request for new keys in the heap until the connection is closed. So
-/// the limit is for the whole connection, and data in between does not reset it. It counts bytes, because the type of
-/// a record is encrypted, and one record can hold hundreds of messages.
+/// The JDK keeps every session ticket and every request for new keys in the heap until the connection is closed.
+/// So the limit is for the whole connection, and data in between does not reset it. It counts bytes, because the
+/// type of a record is encrypted, and one record can hold hundreds of messages.
 final class PostHandshakeLimit {
     /// Enough for 95 to 150 requests for new keys.
     static final int FROM_CLIENT_BYTES_MAX = 4 << 10;
