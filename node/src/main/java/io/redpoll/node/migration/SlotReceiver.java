@@ -243,11 +243,11 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             }
         }
 
-        /// Returns whether the commands fit. They need room for two more copies: in the data and in the journal.
+        /// Returns whether the commands fit. They need room for three more copies: the data, a record, the journal.
         private boolean chargeBuffer(int bytes) {
             ownBufferedBytes += bytes;
             long total = bufferedBytes.addAndGet(bytes);
-            return total <= BUFFERED_BYTES_MAX && hasRoomSoon(MemoryCeiling.PROCESS, 2 * total);
+            return total <= BUFFERED_BYTES_MAX && hasRoomSoon(MemoryCeiling.PROCESS, 3 * total);
         }
 
         private void releaseBuffer() {
