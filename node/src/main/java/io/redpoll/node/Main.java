@@ -118,9 +118,9 @@ public final class Main {
         if (!settings.pidFile().isEmpty()) {
             writePid(Path.of(settings.pidFile()));
         }
+        HeapCleaner.start();
         node.start();
         role.set(node::role);
-        HeapCleaner.start();
         systemd.ready("Ready to accept connections");
     }
 
