@@ -116,6 +116,7 @@ import io.redpoll.proto.net.BindAddresses;
 import io.redpoll.proto.net.LoopWatch;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerServer;
+import io.redpoll.proto.process.Cores;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.time.MonotonicClock;
@@ -409,7 +410,7 @@ public final class Node implements AutoCloseable {
             control.onMap(map -> userChanges.take(map.map().getUsers(), dispatch.table()));
         }
 
-        server = new RespServer(limits, serverConfig.ioThreads(), sessions, member.gate(), tls, dispatch::dispatcher);
+        server = new RespServer(limits, eventLoops(serverConfig), sessions, member.gate(), tls, dispatch::dispatcher);
         server.watch(loops);
     }
 
@@ -644,5 +645,15 @@ public final class Node implements AutoCloseable {
     private static void stopAtOnce(IOException error) {
         LOG.log(Level.SEVERE, error.getMessage(), error);
         Runtime.getRuntime().halt(1);
+    }
+
+    private static int eventLoops(ServerConfig config) {
+        if (config.ioThreads() > Cores.EVENT_LOOPS_MAX) {
+            LOG.log(
+                    Level.WARNING,
+                    "io-threads is {0}, but the memory limit of the process allows only {1}. Raise it for more",
+                    new Object[] {config.ioThreads(), Cores.EVENT_LOOPS_MAX});
+        }
+        return Math.min(config.ioThreads(), Cores.EVENT_LOOPS_MAX);
     }
 }

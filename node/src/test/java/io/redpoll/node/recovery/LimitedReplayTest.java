@@ -244,6 +244,13 @@ class LimitedReplayTest {
         }
     }
 
+    @Test
+    void startsNoMoreEventLoopsThanTheMemoryLimitHolds() throws IOException {
+        try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--io-threads", "64")) {
+            assertTrue(master.log().contains("io-threads is 64, but the memory limit of the process allows only 4"));
+        }
+    }
+
     private NodeProcess startMaster() throws IOException {
         return NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--appendfsync", "always");
     }

@@ -8,6 +8,11 @@ public final class Cores {
     /// The cores that the process may use, but at most one for each 128 MiB of its memory limit.
     public static final int USABLE = usable(Runtime.getRuntime().availableProcessors());
 
+    /// The most event loops that the memory limit can hold. Each keeps up to 2 MB of the heap that is not charged.
+    public static final int EVENT_LOOPS_MAX = MemoryCeiling.LIMIT_BYTES == 0
+            ? Integer.MAX_VALUE
+            : Math.clamp(MemoryCeiling.LIMIT_BYTES / (BYTES_FOR_CORE / 2), 1, Integer.MAX_VALUE);
+
     private Cores() {}
 
     private static int usable(int available) {
