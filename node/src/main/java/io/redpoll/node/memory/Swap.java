@@ -85,6 +85,11 @@ public final class Swap {
         return swappedBytes.get();
     }
 
+    /// The memory that the files need besides the process: the kernel's objects, and the pages that are being written.
+    public long overheadBytes() {
+        return bytes() == 0 ? 0 : kernelBytes() + MARGIN_BYTES;
+    }
+
     /// Whether a load is running, and files can hold this many more bytes. Slow.
     public boolean hasRoomForLoad(long bytes) {
         var now = settings;
@@ -160,8 +165,12 @@ public final class Swap {
                 : SwapFile.FAILED;
     }
 
+    private long kernelBytes() {
+        return addresses.size() * KERNEL_BYTES_OF_FILE + bytes() / BYTES_FOR_PAGE_TABLE_BYTE;
+    }
+
     private boolean hasRoom(Path directory, long bytes) {
-        long kernelBytes = addresses.size() * KERNEL_BYTES_OF_FILE + (bytes() + bytes) / BYTES_FOR_PAGE_TABLE_BYTE;
+        long kernelBytes = kernelBytes() + bytes / BYTES_FOR_PAGE_TABLE_BYTE;
         try {
             var store = Files.getFileStore(directory);
             return addresses.size() < FILES_MAX

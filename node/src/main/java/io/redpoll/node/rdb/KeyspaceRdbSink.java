@@ -8,12 +8,16 @@ import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.resp.RespLimits;
 import java.util.Objects;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Stores the values that are read from RDB data, one key after another. Each key's slot is locked meanwhile.
 public final class KeyspaceRdbSink implements RdbSink {
+    /// The name of the command, the key and the ID.
+    private static final int XADD_WORDS = 3;
+
     private final Access access;
     private Slice key = new Slice();
     private long expiresAtMs = Strings.NO_EXPIRY;
@@ -110,6 +114,10 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void entry(StreamId id, IntFunction<Slice> words, int pairs) {
+        // The append-only file may get the entry as one XADD, whose arguments must fit into the heap at the next start.
+        if (2L * pairs + XADD_WORDS > RespLimits.MASTER.arguments()) {
+            access.refuseIfReplicating();
+        }
         access.requireLoadRoom(0);
         createStream();
         access.streams().append(id, words, 0, pairs);

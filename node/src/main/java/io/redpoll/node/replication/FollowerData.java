@@ -112,18 +112,20 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         applyAndAppend(offset);
     }
 
-    /// Records for which there is no memory stay out of the journal, because the node could not start with them.
-    /// Records that fail for another reason are kept, because a newer version may be able to apply them.
+    /// Records that fail are kept, because a newer version may be able to apply them. But not under a memory limit: the
+    /// commands that have not run may be too large, and the node could then not start again.
     private void applyAndAppend(long offset) {
         var limit = data.keyspace().loadLimit();
         data.cuts().beginApplying();
         limit.beginReplication();
+        boolean mayKeep = MemoryCeiling.LIMIT_BYTES == 0;
         try {
             apply(buffer.address(), buffer.size());
+            mayKeep = true;
         } finally {
             limit.endReplication();
             try {
-                if (!limit.isExceeded()) {
+                if (mayKeep) {
                     data.journal().appendFrames(offset, buffer.address(), buffer.size());
                 }
             } finally {

@@ -254,6 +254,11 @@ public final class Access {
         keyspace.loadLimit().require(bytes);
     }
 
+    /// Throws if a master's data is being applied under a [LoadLimit].
+    public void refuseIfReplicating() {
+        keyspace.loadLimit().refuseIfReplicating();
+    }
+
     /// See [LoadLimit#tryReplicaRoom(long)].
     public boolean tryReplicaRoom(long bytes) {
         return keyspace.loadLimit().tryReplicaRoom(bytes);

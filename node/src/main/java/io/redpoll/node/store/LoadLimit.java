@@ -104,6 +104,13 @@ public final class LoadLimit {
         return true;
     }
 
+    void refuseIfReplicating() {
+        if (isReplicating) {
+            isExceeded = true;
+            throw new ReplicaFullException();
+        }
+    }
+
     /// Stops a load or the replication if this many more bytes do not fit. From any thread, while the data is
     /// consistent.
     public void require(long bytes) {
@@ -114,7 +121,8 @@ public final class LoadLimit {
             return;
         }
         var ceiling = MemoryCeiling.PROCESS;
-        long roomBytes = ceiling.roomBytes() + MemoryCeiling.LIMIT_BYTES - ceiling.bytes();
+        long roomBytes =
+                ceiling.roomBytes() + MemoryCeiling.LIMIT_BYTES - ceiling.bytes() - Swap.PROCESS.overheadBytes();
         boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + freeBytes());
         if (!fits && !Swap.PROCESS.hasRoomForLoad(bytes)) {
             throw loadFailure();

@@ -98,7 +98,7 @@ final class FakeLeader extends ReplicationGrpc.ReplicationImplBase implements Au
 
     /// A journal record with a command.
     static ByteString frame(String command) {
-        var payload = command.getBytes(StandardCharsets.UTF_8);
+        var payload = command.getBytes(StandardCharsets.ISO_8859_1);
         var frame = ByteBuffer.allocate((8 + payload.length + 7) & ~7).order(ByteOrder.LITTLE_ENDIAN);
         frame.putInt(payload.length).putShort((short) -1).putShort((short) 0).put(payload);
         return ByteString.copyFrom(frame.clear());

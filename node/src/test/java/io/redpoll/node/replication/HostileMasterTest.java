@@ -19,6 +19,9 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -240,6 +243,44 @@ class HostileMasterTest {
 
             assertEquals("?", redis.nextLink().id());
             assertTrue(node.peakMib() < 512, node.log());
+        }
+    }
+
+    static List<String> recordsThatTheNextStartCouldNotLoad() {
+        return List.of(
+                command("FUNCTION", "LOAD", "#!lua name=a\nerror('only on the replica')")
+                        + command("SETRANGE", "huge", "400000000", "x"),
+                command("RESTORE", "stream", "0", streamWithOneEntry(300_000)) + command("SET", "k", "other"));
+    }
+
+    /// A DUMP payload. All names and values of the entry's fields are 1.
+    private static String streamWithOneEntry(int fields) {
+        var ones = "\1\1".repeat(fields);
+        var entries = "\1\1\0\1" + "\363" + littleEndian(fields) + "\5" + ones + "\0\1" + "\2\1\0\1\0\1" + ones + "\363"
+                + littleEndian(fields + 3) + "\5\377";
+        var listpack = littleEndian(entries.length() + 6) + "\377\377" + entries;
+        var length = "\200" + littleEndian(Integer.reverseBytes(listpack.length()));
+        return "\17\1\20" + "\0\0\0\0\0\0\0\1".repeat(2) + length + listpack + "\1\1\1\0" + "\11" + "\0".repeat(9);
+    }
+
+    private static String littleEndian(int number) {
+        var bytes = ByteBuffer.allocate(Integer.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putInt(number);
+        return new String(bytes.array(), StandardCharsets.ISO_8859_1);
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("recordsThatTheNextStartCouldNotLoad")
+    void recordStaysOutOfTheFileUnderAMemoryLimit(String commands) throws Exception {
+        try (var master = new FakeLeader();
+                var node = NodeProcess.limitedTo(256, directory, "--appendonly", "yes");
+                var client = new RespClient(node.port)) {
+            follow(master, client).frames(START, withByte(frame(commands), 7, Frame.TRANSACTION), false);
+            master.next();
+
+            assertEquals(START, client.info("master_repl_offset"));
+            assertFalse(node.log().contains("payload"), node.log());
         }
     }
 
