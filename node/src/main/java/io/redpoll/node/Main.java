@@ -16,6 +16,7 @@ import io.redpoll.node.metrics.RedisLogFormatter;
 import io.redpoll.node.server.Version;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.net.DnsCacheSettings;
+import io.redpoll.proto.process.Cores;
 import io.redpoll.proto.process.Daemon;
 import io.redpoll.proto.process.HeapCleaner;
 import io.redpoll.proto.process.MemoryCeiling;
@@ -49,6 +50,7 @@ public final class Main {
     /// @param arguments `[file] [-] [--name value …]`; the hyphen reads directives from the standard input
     public static void main(String[] arguments) {
         DnsCacheSettings.forgetUnknownNames();
+        Cores.limitBufferPools();
         try {
             var words = List.of(arguments);
             if (!words.isEmpty() && INFORMATION.containsKey(words.getFirst())) {

@@ -13,6 +13,7 @@ import io.redpoll.proto.net.BindAddresses;
 import io.redpoll.proto.net.DnsCacheSettings;
 import io.redpoll.proto.net.LoopWatch;
 import io.redpoll.proto.peer.PeerServer;
+import io.redpoll.proto.process.Cores;
 import io.redpoll.proto.process.Daemon;
 import io.redpoll.proto.process.HeapCleaner;
 import io.redpoll.proto.process.LogFile;
@@ -223,6 +224,7 @@ public final class Sentinel implements AutoCloseable {
 
     public static void main(String[] arguments) {
         DnsCacheSettings.forgetUnknownNames();
+        Cores.limitBufferPools();
         if (arguments.length > 0 && INFORMATION.containsKey(arguments[0])) {
             System.out.println(INFORMATION.get(arguments[0]));
             return;

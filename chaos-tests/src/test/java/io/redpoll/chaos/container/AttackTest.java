@@ -144,7 +144,9 @@ class AttackTest {
         Await.met(RECOVERY, () -> {
             try {
                 var reply = ask(server, command);
-                return reply.equals(expected.call()) ? null : command + ": " + reply + "\n" + server.log();
+                return reply.equals(expected.call())
+                        ? null
+                        : command + ": " + reply + "\n" + ask(server, "INFO memory clients") + server.log();
             } catch (IOException failed) {
                 server.assertRuns();
                 return command + ": " + failed + "\n" + server.log();

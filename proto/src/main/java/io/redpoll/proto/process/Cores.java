@@ -15,6 +15,11 @@ public final class Cores {
 
     private Cores() {}
 
+    /// Makes Netty size its pools of buffers for the [#USABLE] cores. Has no effect after the first use of Netty.
+    public static void limitBufferPools() {
+        System.setProperty("io.netty.availableProcessors", Integer.toString(USABLE));
+    }
+
     private static int usable(int available) {
         long limitBytes = MemoryCeiling.LIMIT_BYTES;
         return limitBytes == 0 ? available : Math.clamp(limitBytes / BYTES_FOR_CORE, 1, available);
