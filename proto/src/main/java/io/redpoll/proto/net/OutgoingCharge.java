@@ -32,12 +32,17 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
     private long chargedBytes;
 
     OutgoingCharge() {
-        this(() -> MeasuredHeap.allowsGrowth(USUAL_HEAP_BYTES_MAX, USUAL_HEAP_BYTES_MAX));
+        this(OutgoingCharge::hasHeapForHandshake);
     }
 
     /// @param hasHeap whether the heap has room for a usual handshake
     OutgoingCharge(BooleanSupplier hasHeap) {
         this.hasHeap = hasHeap;
+    }
+
+    /// Whether the measured heap has room for a usual handshake.
+    static boolean hasHeapForHandshake() {
+        return MeasuredHeap.allowsGrowth(USUAL_HEAP_BYTES_MAX, USUAL_HEAP_BYTES_MAX);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.redpoll.proto.net;
 
-import io.redpoll.proto.process.MeasuredHeap;
 import javax.net.ssl.SSLException;
 
 /// Limits the TLS records without data that arrive after the handshake. Used by one thread at a time.
@@ -45,9 +44,7 @@ final class PostHandshakeLimit {
         if (excessBytes > bytesMax) {
             throw new SSLException("the TLS messages after the handshake exceed " + bytesMax + " bytes");
         }
-        long factor = HandshakeLimit.JDK_HEAP_PER_BYTE;
-        if (excessBytes > OutgoingCharge.UNCHARGED_BYTES_MAX
-                && !MeasuredHeap.allowsGrowth(factor * bytesWithoutData, factor * bytes)) {
+        if (!OutgoingCharge.hasHeapForHandshake()) {
             throw new SSLException("no memory for " + bytesWithoutData + " bytes of TLS messages after the handshake");
         }
     }
