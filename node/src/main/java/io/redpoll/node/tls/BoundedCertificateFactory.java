@@ -18,6 +18,7 @@ import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.bouncycastle.util.encoders.DecoderException;
 import org.bouncycastle.util.io.pem.PemReader;
 
@@ -29,6 +30,12 @@ import org.bouncycastle.util.io.pem.PemReader;
 final class BoundedCertificateFactory extends CertificateFactorySpi {
     private static final String TYPE = "X.509";
     private static final Provider JDK = Security.getProvider("SUN");
+
+    /// The JDK caches 750 certificates, and no garbage collection frees them until the heap is full. So the cache is
+    /// cleared after this many bytes, which take up to 70 times as much when they are parsed.
+    private static final int CACHED_BYTES_MAX = 64 << 10;
+
+    private static final AtomicLong PARSED_BYTES = new AtomicLong();
 
     /// Applies the limits to the whole process. Further calls have no effect.
     static void install() {
@@ -55,7 +62,19 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
         }
         var encoded = withoutPem(received.readAllBytes());
         CertificateShape.check(encoded);
+        if (PARSED_BYTES.addAndGet(encoded.length) > CACHED_BYTES_MAX) {
+            PARSED_BYTES.set(0);
+            clearCache();
+        }
         return new CompactCertificate(parseTrusted(encoded).getEncoded());
+    }
+
+    private static void clearCache() {
+        try {
+            jdk().generateCertificate(null);
+        } catch (CertificateException expected) {
+            // The JDK has no other way to clear its cache.
+        }
     }
 
     /// Netty passes a certificate of its own as PEM, and so could a peer.

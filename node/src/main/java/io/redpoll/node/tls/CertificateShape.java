@@ -1,5 +1,6 @@
 package io.redpoll.node.tls;
 
+import io.redpoll.proto.net.IndefiniteLengths;
 import java.security.cert.CertificateException;
 
 /// Limits the depth and the number of the DER elements in a certificate (X.690), without parsing their values.
@@ -39,6 +40,12 @@ final class CertificateShape {
         if (encoded.length == 0 || encoded[0] != SEQUENCE) {
             throw new CertificateException("the certificate is not DER");
         }
+        var lengths = new IndefiniteLengths();
+        for (byte next : encoded) {
+            if (lengths.isExceededWith(next)) {
+                throw new CertificateException("the certificate is not DER");
+            }
+        }
         new CertificateShape(encoded).checkElements(0, encoded.length, 1, DEPTH_MAX);
     }
 
@@ -47,7 +54,8 @@ final class CertificateShape {
         while (end - at >= 2) {
             int tag = encoded[at++] & 0xff;
             long length = encoded[at++] & 0xff;
-            if (length == INDEFINITE_LENGTH && (tag & CONSTRUCTED) != 0) {
+            // The JDK joins the parts of a constructed string, so they could hide any elements.
+            if ((length == INDEFINITE_LENGTH && (tag & CONSTRUCTED) != 0) || tag == (CONSTRUCTED | OCTET_STRING)) {
                 throw new CertificateException("the certificate is not DER");
             }
             if (length >= INDEFINITE_LENGTH) {

@@ -19,7 +19,7 @@ import javax.security.auth.x500.X500Principal;
 /// A certificate that keeps only its bytes. Safe for any thread.
 ///
 /// Handshakes and sessions keep all certificates of a peer, and a parsed one can take 70 times its bytes. The JDK
-/// caches the parsed form with a soft reference, so it parses the bytes again only after a shortage of heap.
+/// caches the parsed form for a while, so it seldom parses the bytes again.
 final class CompactCertificate extends X509Certificate {
     private static final long serialVersionUID = 1;
 

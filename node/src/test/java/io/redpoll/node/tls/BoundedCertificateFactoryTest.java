@@ -90,6 +90,15 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
+    void indefiniteLengthsAreFoundInAnyString() {
+        var elements = "30800000".repeat(100);
+        var split = der("24", der("04", "30") + der("04", "00"));
+
+        assertRefused(NOT_DER, certificate(ED25519, der("30", ED25519 + der("03", "00" + elements)), names(1)));
+        assertRefused(NOT_DER, certificate(ED25519, KEY, der("30", "0603551d11" + split)));
+    }
+
+    @Test
     void pssKeyAndPolicyWithNoticeAreAccepted() throws Exception {
         var generator = KeyPairGenerator.getInstance("RSASSA-PSS");
         var parameters = new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, 1);
@@ -129,15 +138,14 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
-    void certificateDoesNotKeepItsParsedForm() throws CertificateException {
+    void parsedFormIsFreedAfterOtherCertificates() throws CertificateException {
         var certificate = parse(certificate(ED25519, KEY, names(3)));
         var parsedPart = new WeakReference<>(certificate.getPublicKey());
         assertFalse(parsedPart.refersTo(null));
 
-        // The JDK clears its cache if it gets no stream.
-        assertThrows(
-                CertificateException.class,
-                () -> CertificateFactory.getInstance("X.509").generateCertificate(null));
+        for (int i = 0; i < 20; i++) {
+            parse(certificate(ED25519, KEY, names(1_800 + i)));
+        }
         System.gc();
 
         assertTrue(parsedPart.refersTo(null));

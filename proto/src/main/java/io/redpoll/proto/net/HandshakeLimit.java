@@ -33,6 +33,7 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
 
     private final int bytesMax;
     private final Charge charge;
+    private final PlainHandshakeCheck content = new PlainHandshakeCheck();
     private int receivedBytes;
 
     public HandshakeLimit(int bytesMax, Charge charge) {
@@ -50,6 +51,13 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
         var received = (ByteBuf) message;
         int bytes = Math.min(bytesMax - receivedBytes, received.readableBytes());
         receivedBytes += bytes;
+        try {
+            content.check(received.nioBuffer(received.readerIndex(), bytes));
+        } catch (SSLHandshakeException refused) {
+            received.release();
+            refuse(context, refused);
+            return;
+        }
         context.fireChannelRead(received.readBytes(bytes));
         var encryption = context.pipeline().get(SslHandler.class);
         if (encryption != null && encryption.handshakeFuture().isSuccess() && received.isReadable()) {
@@ -69,11 +77,15 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
             try {
                 check(receivedBytes, bytesMax, charge);
             } catch (IOException refused) {
-                context.fireExceptionCaught(refused);
-                context.close();
-                dropEngine(context.channel());
+                refuse(context, refused);
             }
         }
+    }
+
+    private static void refuse(ChannelHandlerContext context, IOException reason) {
+        context.fireExceptionCaught(reason);
+        context.close();
+        dropEngine(context.channel());
     }
 
     /// Throws if a handshake that needs more bytes must end.

@@ -1,5 +1,8 @@
 package io.redpoll.proto.net;
 
+import static io.redpoll.proto.net.PlainHandshakeCheck.HEADER_BYTES;
+import static io.redpoll.proto.net.PlainHandshakeCheck.LENGTH_OFFSET;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,11 +16,6 @@ import javax.net.ssl.SSLSocket;
 ///
 /// One thread reads at a time.
 public final class OutgoingSocket extends Socket {
-    /// A TLS record starts with its type (1 byte), the version (2), and the length of the rest (2).
-    private static final int HEADER_BYTES = 5;
-
-    private static final int LENGTH_OFFSET = 3;
-
     private final OutgoingCharge charge = new OutgoingCharge();
     private volatile boolean isInHandshake;
 
@@ -69,6 +67,7 @@ public final class OutgoingSocket extends Socket {
         private final InputStream plain;
         private final PostHandshakeLimit limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
         private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        private final PlainHandshakeCheck content = new PlainHandshakeCheck();
         private int handshakeBytes;
         private int recordBytes;
 
@@ -91,6 +90,7 @@ public final class OutgoingSocket extends Socket {
             int count = plain.read(bytes, offset, length);
             handshakeBytes += Math.max(count, 0);
             HandshakeLimit.check(handshakeBytes, OutgoingCharge.BYTES_MAX, charge);
+            content.check(ByteBuffer.wrap(bytes, offset, Math.max(count, 0)));
             return count;
         }
 
