@@ -5,10 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.proto.rpc.Monitor;
+import io.redpoll.proto.rpc.OpinionsReply;
+import io.redpoll.proto.rpc.OpinionsRequest;
+import io.redpoll.proto.rpc.PeersGrpc;
+import io.redpoll.proto.rpc.SentinelEntry;
+import io.redpoll.sentinel.channel.Probe;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.discovery.GroupView;
 import io.redpoll.sentinel.raft.Member;
@@ -16,6 +23,8 @@ import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Ports;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +56,47 @@ class ChannelLimitsTest {
         }
         assertTrue(ofStranger.isShutdown());
         assertFalse(ofMaster.isShutdown());
+    }
+
+    /// gRPC would keep the connection of an idle channel for 5 seconds, but not that of a channel that is shut down.
+    @Test
+    void deniedCheckEndsItsChannelAndTheNextCheckGetsANewOne() throws Exception {
+        try (var port = new PeerPort(master)) {
+            port.server().offer(new PeersGrpc.PeersImplBase() {
+                @Override
+                public StreamObserver<OpinionsRequest> opinions(StreamObserver<OpinionsReply> replies) {
+                    replies.onError(Status.PERMISSION_DENIED.asRuntimeException());
+                    return new StreamObserver<>() {
+                        @Override
+                        public void onNext(OpinionsRequest request) {}
+
+                        @Override
+                        public void onError(Throwable failure) {}
+
+                        @Override
+                        public void onCompleted() {}
+                    };
+                }
+            });
+            var breaks = new Semaphore(0);
+            var other = SentinelEntry.newBuilder().setHost(master.host()).setPort(master.port());
+            var probe = channels.opinions(other.build(), new Probe.Listener<>() {
+                @Override
+                public void answered(OpinionsReply reply) {}
+
+                @Override
+                public void broke(boolean refused) {
+                    breaks.release();
+                }
+            });
+            for (int i = 0; i < 3; i++) {
+                var channel = channels.sentinel(master.host(), master.port());
+                assertFalse(channel.isShutdown());
+                channels.loop().execute(probe::ask);
+                assertTrue(breaks.tryAcquire(30, TimeUnit.SECONDS));
+                assertTrue(channel.awaitTermination(4, TimeUnit.SECONDS));
+            }
+        }
     }
 
     @Test

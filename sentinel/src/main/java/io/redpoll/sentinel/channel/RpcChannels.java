@@ -114,6 +114,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private final Map<String, Open> byAddress = new ConcurrentHashMap<>();
     private final Semaphore strangers = new Semaphore(STRANGERS_MAX, true);
     private volatile Supplier<ControlState> states = ControlState::empty;
+    private volatile boolean isClosed;
     private volatile int channelsMax = Integer.MAX_VALUE;
     private volatile @Nullable Leases leases;
     private volatile @Nullable Function<HandOverRequest, HandOverReply> handOver;
@@ -390,7 +391,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
         return to(node.getHost(), node.getPeerPort(), login);
     }
 
-    /// If the login has changed, the former channel completes its calls and closes.
+    /// If the login has changed, the former channel completes its calls and closes. A channel that a probe has shut
+    /// down is replaced.
     private ManagedChannel to(String host, int port, PeerLogin login) {
         var address = address(host, port);
         if (!byAddress.containsKey(address)) {
@@ -399,6 +401,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
         var channel = byAddress
                 .compute(address, (_, open) -> {
                     if (open != null
+                            && (!open.channel().isShutdown() || isClosed)
                             && open.login().user().equals(login.user())
                             && open.login().password().equals(login.password())) {
                         return new Open(login, open.channel(), System.nanoTime());
@@ -483,6 +486,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     @Override
     public void close() {
+        isClosed = true;
         byAddress.values().forEach(open -> open.channel().shutdownNow());
         threads.shutdownNow();
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);

@@ -26,7 +26,7 @@ final class RpcProbe<Q, R> implements Probe {
     private @Nullable Stream stream;
     private boolean hasWarned;
 
-    /// @param channels returns the channel for each request
+    /// @param channels returns the channel for each request; a new one if the last one is shut down
     /// @param method opens the stream, whose callbacks run on the event loop
     /// @param question creates each request
     RpcProbe(
@@ -60,7 +60,8 @@ final class RpcProbe<Q, R> implements Probe {
         }
     }
 
-    /// Other calls of the channel are completed on the old connection.
+    /// Other calls of the channel are completed on the old connection. gRPC keeps it for at least 5 seconds, so
+    /// resets must be less frequent than that.
     @Override
     public void reset() {
         close();
@@ -118,7 +119,8 @@ final class RpcProbe<Q, R> implements Probe {
                     listener.misconfigured(PeerErrors.reason(failure));
                 }
                 if (PeerErrors.isDenied(failure)) {
-                    channel.enterIdle(); // the next connection logs in again
+                    // The next channel logs in again. An idle one would keep this connection for 5 seconds.
+                    channel.shutdown();
                 }
                 listener.broke(RpcChannels.isRefused(failure));
             }
