@@ -32,7 +32,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     /// @throws IOException if this sentinel has stayed in its group
     void moveTo(GroupView leader) throws IOException, InterruptedException {
         requireReachableFrom(leader.self().member());
-        group.move(() -> {
+        group.changeGroup(() -> {
             var masters = ownMasters();
             for (var entry : masters) {
                 group.commitIn(leader.self(), entry.toBuilder());
@@ -125,7 +125,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
 
     /// Founds a group of one that has the masters of the present group.
     void foundAgain() throws IOException, InterruptedException {
-        group.move(() -> found(ownMasters()));
+        group.changeGroup(() -> found(ownMasters()));
     }
 
     private void found(List<ControlEntry> masters) throws IOException {

@@ -58,6 +58,10 @@ public final class ControlGroup implements AutoCloseable {
     /// The heap for the copies of a map in a reply, for each byte of it.
     private static final int MAP_COPY_FACTOR = 8;
 
+    /// Each change of the group leaves about 1 KB in the heap, because Ratis never forgets a Raft id. A forged hello
+    /// message can cause such a change.
+    private static final int GROUP_CHANGES_MAX = (int) (StateLimits.PROCESS.heapBytes() / (16 << 10));
+
     private final Path directory;
     private final PeerServer peerServer;
     private final Function<Member, Channel> channels;
@@ -70,6 +74,9 @@ public final class ControlGroup implements AutoCloseable {
 
     /// One permit for each byte of heap that the replies to proposals take. Each has the whole map.
     private final Semaphore mapCopies = new Semaphore(MAP_COPIES_BYTES_MAX, true);
+
+    /// One permit for each change of the group that is still allowed. Permits are never released.
+    private final Semaphore groupChanges;
 
     private volatile Member self;
 
@@ -89,6 +96,17 @@ public final class ControlGroup implements AutoCloseable {
     /// @param channels returns the channel to another sentinel
     public ControlGroup(
             Path directory, Member self, PeerServer peerServer, Function<Member, Channel> channels, Timing timing) {
+        this(directory, self, peerServer, channels, timing, GROUP_CHANGES_MAX);
+    }
+
+    ControlGroup(
+            Path directory,
+            Member self,
+            PeerServer peerServer,
+            Function<Member, Channel> channels,
+            Timing timing,
+            int groupChangesMax) {
+        this.groupChanges = new Semaphore(groupChangesMax);
         this.directory = directory;
         this.self = self;
         this.peerServer = peerServer;
@@ -249,6 +267,17 @@ public final class ControlGroup implements AutoCloseable {
     public interface Move {
         /// Returns when this sentinel has [caught up][ControlGroup#catchUp()] with its group.
         void run() throws IOException, InterruptedException;
+    }
+
+    /// Runs a [move][#move] in which this sentinel takes a new Raft id.
+    ///
+    /// @throws IOException also if there have been too many; this sentinel then stays in its group
+    public void changeGroup(Move move) throws IOException, InterruptedException {
+        if (!groupChanges.tryAcquire()) {
+            throw new IOException(
+                    "this sentinel has changed its group too often, and must be restarted to do it again");
+        }
+        move(move);
     }
 
     /// Runs a move. Until it is complete, [#state()] stays as it was, and commits of other threads wait.

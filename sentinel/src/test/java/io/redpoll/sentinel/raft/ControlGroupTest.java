@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.Status;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
+import io.redpoll.sentinel.PeerPort;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Need;
 import io.redpoll.testing.Needs;
@@ -54,6 +56,25 @@ class ControlGroupTest {
     void foundersWithTheSameIdCountOnce() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF, new Member("127:0:0:1", SELF.port())))) {
             Await.until("it leads", member.group::leads);
+        }
+    }
+
+    /// Ratis keeps each of the former ids.
+    @Test
+    void memberStaysInItsGroupAfterTooManyChanges() throws Exception {
+        try (var port = new PeerPort(SELF);
+                var group = new ControlGroup(
+                        directory.resolve("raft"),
+                        SELF,
+                        port.server(),
+                        _ -> fail("it is alone"),
+                        ControlGroup.Timing.DEFAULT,
+                        1)) {
+            group.changeGroup(() -> group.startAlone("first"));
+            assertThrows(IOException.class, () -> group.changeGroup(() -> group.startAlone("second")));
+            assertTrue(group.selfAsPeer().belongsTo("first"));
+            Await.until("it leads", group::leads);
+            group.move(group::catchUp); // the recovery of the log keeps the id
         }
     }
 
