@@ -15,10 +15,13 @@ import java.util.List;
 /// A connection to a node's port for clients, for the few commands that a sentinel needs. Used by one thread; it
 /// blocks.
 public final class RespClient implements AutoCloseable {
-    /// Longer strings are skipped, and read as empty ones. Any client of a node can publish them.
+    /// For all strings of a reply together. Any client of a node can publish longer ones, which are read as empty.
     private static final int BYTES_MAX = 4 << 10;
 
     private static final int ELEMENTS_MAX = 16;
+
+    /// Small, because a sentinel has two of these connections to each node.
+    private static final int BUFFER_BYTES = 1 << 10;
 
     private final OutgoingSocket.Streams streams;
     private final InputStream in;
@@ -33,7 +36,7 @@ public final class RespClient implements AutoCloseable {
             connected.setSoTimeout(timeoutMs);
             connected.setTcpNoDelay(true);
             streams = tls.toServer(connected, host, port);
-            in = new BufferedInputStream(new Throttled(streams.in()));
+            in = new BufferedInputStream(new Throttled(streams.in()), BUFFER_BYTES);
         } catch (IOException failed) {
             connected.close();
             throw failed;
@@ -75,25 +78,27 @@ public final class RespClient implements AutoCloseable {
     public List<String> next() throws IOException {
         var head = line();
         if (!head.startsWith("*")) {
-            return List.of(text(head));
+            return List.of(text(head, BYTES_MAX));
         }
         int count = number(head, ELEMENTS_MAX);
         var elements = new ArrayList<String>();
+        int leftBytes = BYTES_MAX;
         for (int i = 0; i < count; i++) {
-            elements.add(text(line()));
+            elements.add(text(line(), leftBytes));
+            leftBytes -= elements.getLast().length();
         }
         return elements;
     }
 
-    private String text(String head) throws IOException {
+    private String text(String head, int bytesMax) throws IOException {
         if (!head.startsWith("$")) {
-            return head;
+            return head.length() > bytesMax ? "" : head;
         }
         int length = number(head, Integer.MAX_VALUE);
         if (length < 0) {
             return "";
         }
-        if (length > BYTES_MAX) {
+        if (length > bytesMax) {
             in.skipNBytes(length + 2L);
             return "";
         }

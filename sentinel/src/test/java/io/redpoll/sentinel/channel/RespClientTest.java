@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.channel;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,9 +9,26 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class RespClientTest {
+    /// A server can stop within an array, on two connections for each node.
+    @Test
+    void elementsOfAnArrayShareOneLimit() throws IOException {
+        try (var tls = new TlsContext();
+                var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
+                var client = new RespClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
+                var connection = server.accept()) {
+            var text = "x".repeat(3_000);
+            var reply = "*4\r\n$3000\r\n%s\r\n$3000\r\n%s\r\n+%s\r\n:1\r\n".formatted(text, text, text);
+            connection.getOutputStream().write(reply.repeat(2).getBytes(StandardCharsets.US_ASCII));
+            assertEquals(List.of(text, "", "", ":1"), client.next());
+            assertEquals(List.of(text, "", "", ":1"), client.next());
+        }
+    }
+
     @Test
     void interruptEndsTheReadingAlthoughThereIsData() throws IOException {
         try (var tls = new TlsContext();
