@@ -1,42 +1,91 @@
 package io.redpoll.sentinel.channel;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.CorruptedFrameException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.IntSupplier;
 
-/// Splits the data from a node into replies: the content of a bulk string, or a line with its type character. Arrays
-/// are not expected.
+/// Splits the data from a node into replies. A reply is the content of a bulk string, or a line with its type
+/// character. Arrays are not expected.
+///
+/// All input is consumed at once. Otherwise an incomplete reply would keep the buffer of a whole burst.
 final class ReplyDecoder extends ByteToMessageDecoder {
-    /// Enough for the INFO of a master with hundreds of replicas. The last INFO of each node is kept.
+    /// Enough for the INFO of a master with hundreds of replicas.
     private static final int BYTES_MAX = 64 << 10;
 
     /// Unlike UTF-8, it never takes two bytes of heap for one.
     private static final Charset CHARSET = StandardCharsets.ISO_8859_1;
 
+    private static final int LINE_END_BYTES = 2;
+
+    private final IntSupplier keptBytesMax;
+
+    /// The beginning of the current line or bulk string.
+    private ByteBuf kept = Unpooled.EMPTY_BUFFER;
+
+    /// How much of the current line or bulk string has arrived.
+    private int receivedBytes;
+
+    /// The length of the current bulk string; −1 within a line.
+    private int bulkBytes = -1;
+
+    /// @param keptBytesMax returns the length to which a reply is cut, after its last complete line if it has one
+    ReplyDecoder(IntSupplier keptBytesMax) {
+        this.keptBytesMax = keptBytesMax;
+    }
+
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> replies) {
-        int start = in.readerIndex();
-        int end = in.indexOf(start, in.writerIndex(), (byte) '\n');
-        if (end < 0) {
-            bound(in.readableBytes());
+        int missingBytes = bulkBytes < 0 ? in.bytesBefore((byte) '\n') + 1 : bulkBytes + LINE_END_BYTES - receivedBytes;
+        boolean isComplete = missingBytes > 0 && missingBytes <= in.readableBytes();
+        receive(context, in.readSlice(isComplete ? missingBytes : in.readableBytes()));
+        if (!isComplete) {
             return;
         }
-        var line = in.toString(start, bound(end - start), CHARSET).stripTrailing();
-        int after = end + 1;
-        if (line.startsWith("$") && !line.equals("$-1")) {
-            int length = bound(parse(line.substring(1)));
-            if (in.writerIndex() - after < length + 2) {
-                return;
-            }
-            line = in.toString(after, length, CHARSET);
-            after += length + 2;
+        var text = takeText();
+        if (bulkBytes >= 0) {
+            replies.add(content(text));
+            bulkBytes = -1;
+            return;
         }
-        in.readerIndex(after);
-        replies.add(line);
+        var line = text.stripTrailing();
+        if (line.startsWith("$") && !line.equals("$-1")) {
+            bulkBytes = bound(parse(line.substring(1)));
+        } else {
+            replies.add(line);
+        }
+    }
+
+    private void receive(ChannelHandlerContext context, ByteBuf part) {
+        int count = Math.min(part.readableBytes(), keptBytesMax.getAsInt() - kept.readableBytes());
+        receivedBytes += part.readableBytes();
+        bound(Math.max(0, receivedBytes - LINE_END_BYTES));
+        if (count > 0) {
+            if (!kept.isReadable()) {
+                kept = context.alloc().directBuffer(count);
+            }
+            kept.writeBytes(part, count);
+        }
+    }
+
+    private String takeText() {
+        var text = kept.toString(CHARSET);
+        releaseKept();
+        receivedBytes = 0;
+        return text;
+    }
+
+    private String content(String text) {
+        if (text.length() >= bulkBytes) {
+            return text.substring(0, bulkBytes);
+        }
+        int end = text.lastIndexOf('\n') + 1;
+        return end == 0 ? text : text.substring(0, end);
     }
 
     private static long parse(String length) {
@@ -52,5 +101,15 @@ final class ReplyDecoder extends ByteToMessageDecoder {
             throw new CorruptedFrameException("a reply of " + bytes + " bytes");
         }
         return (int) bytes;
+    }
+
+    @Override
+    protected void handlerRemoved0(ChannelHandlerContext context) {
+        releaseKept();
+    }
+
+    private void releaseKept() {
+        kept.release();
+        kept = Unpooled.EMPTY_BUFFER;
     }
 }

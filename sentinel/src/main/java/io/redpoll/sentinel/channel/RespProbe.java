@@ -16,6 +16,7 @@ import io.redpoll.sentinel.state.Directives;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,11 +28,13 @@ final class RespProbe implements Probe {
     private final TlsContext tls;
     private final Supplier<Directives> directives;
     private final Supplier<byte[]> question;
+    private final IntSupplier keptBytesMax;
     private final Listener<String> listener;
     private @Nullable Connection connection;
 
     /// @param bootstrap a bootstrap that has the event loop and a connection timeout set
     /// @param directives returns the settings that contain the password, if there is one
+    /// @param keptBytesMax returns the length to which a longer reply is cut
     RespProbe(
             Bootstrap bootstrap,
             String host,
@@ -39,7 +42,8 @@ final class RespProbe implements Probe {
             TlsContext tls,
             Supplier<Directives> directives,
             Listener<String> listener,
-            Supplier<byte[]> question) {
+            Supplier<byte[]> question,
+            IntSupplier keptBytesMax) {
         this.bootstrap = bootstrap;
         this.host = host;
         this.port = port;
@@ -47,6 +51,7 @@ final class RespProbe implements Probe {
         this.directives = directives;
         this.listener = listener;
         this.question = question;
+        this.keptBytesMax = keptBytesMax;
     }
 
     @Override
@@ -126,7 +131,7 @@ final class RespProbe implements Probe {
                                 beginning.pipeline().addLast(new KeyUpdateLimit(), HandshakeLimit.outgoing());
                                 beginning.pipeline().addLast(new JdkSslHandler(encrypted.newEngine(beginning.alloc())));
                             }
-                            beginning.pipeline().addLast(new ReplyDecoder(), Connection.this);
+                            beginning.pipeline().addLast(new ReplyDecoder(keptBytesMax), Connection.this);
                         }
                     })
                     .connect(address, port)

@@ -50,6 +50,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -263,7 +264,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                         } else if (reply.hasAsksForLease()) {
                             runOrDrop(grants, () -> grantLease(shard.get(), node, reply.getAsksForLease()));
                         } else {
-                            listener.answered(withAdvice(reply, shard.get()));
+                            listener.answered(withAdvice(StatusTrimming.trimmed(reply), shard.get()));
                         }
                     }
 
@@ -354,7 +355,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     @Override
     public Probe ping(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener) {
         var ping = RespClient.encoded("PING");
-        return probe(node, directives, listener, () -> ping);
+        return probe(node, directives, listener, () -> ping, () -> StateLimits.TEXT_LENGTH_MAX);
     }
 
     @Override
@@ -363,7 +364,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 node,
                 () -> shard.get().directives(),
                 listener,
-                () -> RespClient.encoded(commandName(shard.get().name(), "INFO"), "replication"));
+                () -> RespClient.encoded(commandName(shard.get().name(), "INFO"), "replication"),
+                () -> Probes.infoBytesMax(node, shard.get()));
     }
 
     /// The name under which the nodes of a master know a command.
@@ -375,8 +377,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
             NodeEntry node,
             Supplier<Directives> directives,
             Probe.Listener<String> listener,
-            Supplier<byte[]> question) {
-        return new RespProbe(toClientSide, node.getHost(), node.getPeerPort(), tls, directives, listener, question);
+            Supplier<byte[]> question,
+            IntSupplier keptBytesMax) {
+        return new RespProbe(
+                toClientSide, node.getHost(), node.getPeerPort(), tls, directives, listener, question, keptBytesMax);
     }
 
     private void onLoop(Runnable task) {

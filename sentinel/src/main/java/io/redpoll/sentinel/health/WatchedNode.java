@@ -82,6 +82,9 @@ final class WatchedNode implements AutoCloseable {
         }
         shard = newShard;
         node = newNode;
+        if (info.length() > Probes.infoBytesMax(node, shard)) {
+            info = ""; // until the next reply; otherwise each former master could keep a long one
+        }
     }
 
     /// Processes a reply. Returns false if it comes from another node that now has this address.

@@ -57,7 +57,8 @@ class RespProbeTest {
                         @Override
                         public void broke(boolean refused) {}
                     },
-                    () -> RespClient.encoded("PING"));
+                    () -> RespClient.encoded("PING"),
+                    () -> 100);
             probe.ask();
             assertEquals("-NOAUTH", replies.poll(30, TimeUnit.SECONDS));
             password.set("hush");
@@ -119,7 +120,8 @@ class RespProbeTest {
                                     outcome.complete("broken");
                                 }
                             },
-                            () -> RespClient.encoded("PING"))
+                            () -> RespClient.encoded("PING"),
+                            () -> 100)
                     .ask();
             assertEquals("broken", outcome.get(30, TimeUnit.SECONDS));
         }
@@ -173,7 +175,8 @@ class RespProbeTest {
                                     broken.complete(refused);
                                 }
                             },
-                            () -> RespClient.encoded("PING"))
+                            () -> RespClient.encoded("PING"),
+                            () -> 100)
                     .ask();
             assertFalse(broken.get(30, TimeUnit.SECONDS));
         }

@@ -1,0 +1,35 @@
+package io.redpoll.sentinel.channel;
+
+import com.google.protobuf.Message;
+import io.redpoll.proto.peer.ParsedSize;
+import io.redpoll.proto.rpc.StatusReply;
+import io.redpoll.sentinel.state.StateLimits;
+
+/// Limits the heap of a node's status. A sentinel keeps the last one of each node, and any server may pose as a node.
+final class StatusTrimming {
+    /// More than the status of a healthy node takes.
+    private static final int UNTRIMMED_BYTES_MAX = 4 << 10;
+
+    private StatusTrimming() {}
+
+    /// Cuts the texts of a large reply, and drops its unknown fields and its map, for which a probe never asks.
+    static StatusReply trimmed(StatusReply reply) {
+        return ParsedSize.of(reply) <= UNTRIMMED_BYTES_MAX
+                ? reply
+                : (StatusReply) trimmedFields(reply.toBuilder().clearMap().build());
+    }
+
+    private static Message trimmedFields(Message message) {
+        var kept = message.newBuilderForType();
+        message.getAllFields().forEach((field, value) -> kept.setField(field, trimmedValue(value)));
+        return kept.build();
+    }
+
+    private static Object trimmedValue(Object value) {
+        return switch (value) {
+            case String text -> text.substring(0, Math.min(text.length(), StateLimits.TEXT_LENGTH_MAX));
+            case Message inner -> trimmedFields(inner);
+            default -> value;
+        };
+    }
+}
