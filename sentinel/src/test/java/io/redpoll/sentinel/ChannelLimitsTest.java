@@ -58,7 +58,7 @@ class ChannelLimitsTest {
         assertFalse(ofMaster.isShutdown());
     }
 
-    /// gRPC would keep the connection of an idle channel for 5 seconds, but not that of a channel that is shut down.
+    /// gRPC would keep the connection of an idle channel for 5 seconds, but not after a shutdown.
     @Test
     void deniedCheckEndsItsChannelAndTheNextCheckGetsANewOne() throws Exception {
         try (var port = new PeerPort(master)) {

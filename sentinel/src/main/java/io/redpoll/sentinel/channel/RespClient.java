@@ -15,7 +15,7 @@ import java.util.List;
 /// A connection to a node's port for clients, for the few commands that a sentinel needs. Used by one thread; it
 /// blocks.
 public final class RespClient implements AutoCloseable {
-    /// For all strings of a reply together. Any client of a node can publish longer ones, which are read as empty.
+    /// For all strings of a reply together. Longer ones, which any client can publish, are read as empty.
     private static final int BYTES_MAX = 4 << 10;
 
     private static final int ELEMENTS_MAX = 16;

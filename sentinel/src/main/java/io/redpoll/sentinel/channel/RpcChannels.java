@@ -395,8 +395,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
         return to(node.getHost(), node.getPeerPort(), login);
     }
 
-    /// If the login has changed, the former channel completes its calls and closes. A channel that a probe has shut
-    /// down is replaced.
+    /// If the login has changed, the former channel completes its calls and closes. A channel that a probe has
+    /// shut down is replaced.
     private ManagedChannel to(String host, int port, PeerLogin login) {
         var address = address(host, port);
         if (!byAddress.containsKey(address)) {

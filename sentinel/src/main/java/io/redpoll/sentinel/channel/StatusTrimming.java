@@ -5,7 +5,7 @@ import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.sentinel.state.StateLimits;
 
-/// Limits the heap of a node's status. A sentinel keeps the last one of each node, and any server may pose as a node.
+/// Limits the heap of a node's status. A sentinel keeps one for each node, and any server may pose as a node.
 final class StatusTrimming {
     /// More than the status of a healthy node takes.
     private static final int UNTRIMMED_BYTES_MAX = 4 << 10;

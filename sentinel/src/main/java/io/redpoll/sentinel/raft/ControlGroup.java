@@ -58,8 +58,8 @@ public final class ControlGroup implements AutoCloseable {
     /// The heap for the copies of a map in a reply, for each byte of it.
     private static final int MAP_COPY_FACTOR = 8;
 
-    /// Each change of the group leaves about 1 KB in the heap, because Ratis never forgets a Raft id. A forged hello
-    /// message can cause such a change.
+    /// Each change of the group leaves about 1 KB in the heap, because Ratis never forgets a Raft id. A forged
+    /// hello message can cause such a change.
     private static final int GROUP_CHANGES_MAX = (int) (StateLimits.PROCESS.heapBytes() / (16 << 10));
 
     private final Path directory;
