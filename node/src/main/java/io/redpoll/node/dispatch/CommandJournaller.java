@@ -32,11 +32,14 @@ final class CommandJournaller {
     /// A buffer that has just doubled, its transaction, and the journal.
     private static final int COPIES_OF_A_RECORD = 6;
 
+    private static final int PROMISE_STEP_BYTES = 1 << 20;
+
     private final Journal journal;
     private final long groupBytesMax;
     private final RespWriter text = new RespWriter(ByteBufAllocator.DEFAULT);
     private final RespWriter group = new RespWriter(ByteBufAllocator.DEFAULT);
     private final MemoryReservation groupRoom = new MemoryReservation(MemoryCeiling.PROCESS);
+    private long promisedBytes;
     private boolean grouping;
     private int groupDb;
     private int selectedDb;
@@ -65,7 +68,7 @@ final class CommandJournaller {
             var record = call.record();
             // A Redis master sends commands whose records can be far longer. If the replica has no room for the copies,
             // it asks for a full resynchronization.
-            boolean fits = !call.mustRun() || call.data().tryReplicaRoom(group.size() + 2L * record.size());
+            boolean fits = !call.mustRun() || call.data().tryReplicaRoom(2L * record.size());
             long position = fits ? append(db, slot, call.recorded(), record.address(), record.size()) : 0;
             call.clearRecord();
             return position;
@@ -193,9 +196,19 @@ final class CommandJournaller {
         }
         select(db);
         group.raw(address, length);
-        groupRoom.grow(group.size()); // for the journal's copy, because the command's reservation ends first
+        if (group.size() - promisedBytes >= PROMISE_STEP_BYTES) {
+            promise(group.size());
+        }
         groupCount += commands;
         return 0;
+    }
+
+    /// Keeps room for the journal's copy of the group, which later commands or other clients could take otherwise.
+    private void promise(long totalBytes) {
+        if (totalBytes != promisedBytes) {
+            MemoryCeiling.PROCESS.promise(totalBytes - promisedBytes);
+            promisedBytes = totalBytes;
+        }
     }
 
     private void select(int db) {
@@ -220,8 +233,8 @@ final class CommandJournaller {
         if (bytes > groupBytesMax) {
             throw CommandException.TRANSACTION_TOO_LONG;
         }
-        // For the journal's copy of the record. A replica needs two.
-        if (!groupRoom.tryGrow(2 * bytes) && call.session().ofCaller().caller() == Caller.CLIENT) {
+        // A replica needs a second copy, besides the one that is promised to the journal.
+        if (!groupRoom.tryGrow(bytes) && call.session().ofCaller().caller() == Caller.CLIENT) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }
@@ -243,6 +256,7 @@ final class CommandJournaller {
     /// @return position of its end; 0 if nothing was changed
     long endGroup() {
         grouping = false;
+        promise(0);
         if (groupCount == 0) {
             return 0;
         }

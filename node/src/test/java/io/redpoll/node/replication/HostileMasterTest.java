@@ -26,6 +26,8 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -225,6 +227,13 @@ class HostileMasterTest {
                 command("RPUSH", "l", "x".repeat(1_000_000))
                         + command("MULTI")
                         + command("SORT", "l", "ALPHA", "STORE", "d").repeat(300)
+                        + command("EXEC"),
+                command("RPUSH", "l", "x".repeat(1_000_000))
+                        + command("MULTI")
+                        + command("SORT", "l", "ALPHA", "STORE", "d").repeat(140)
+                        + IntStream.range(0, 400)
+                                .mapToObj(i -> command("SETRANGE", "k" + i, "500000", "x"))
+                                .collect(Collectors.joining())
                         + command("EXEC"),
                 command("MULTI") + command("INCR", "a").repeat(800_000),
                 command("MULTI") + command("SET", "a", "x".repeat(1_000_000)).repeat(150) + command("EXEC"));

@@ -36,6 +36,7 @@ public final class MemoryCeiling {
     private final LongSupplier usedBytes;
     private final MonotonicClock clock;
     private LongSupplier limitBytes;
+    private long promisedBytes;
     private volatile long bytes;
     private volatile long roomBytes;
     private volatile long validUntilNs;
@@ -119,9 +120,13 @@ public final class MemoryCeiling {
         return fits;
     }
 
-    /// Like [#tryReserve(long)], even if it does not fit.
-    void reserve(long moreBytes) {
-        reservedBytes.addAndGet(moreBytes);
+    /// Counts memory as used that will be filled later, even if it does not fit. Unlike a reservation, this also
+    /// keeps the room from code that allocates in small steps.
+    ///
+    /// @param moreBytes negative just before the memory is filled
+    public synchronized void promise(long moreBytes) {
+        promisedBytes += moreBytes;
+        measure();
     }
 
     /// Ends a reservation, when its memory has been filled or is not needed any more.
@@ -134,7 +139,7 @@ public final class MemoryCeiling {
 
     private synchronized long measure() {
         long ceiling = below(limitBytes.getAsLong());
-        long room = ceiling == 0 ? UNLIMITED : ceiling - usedBytes.getAsLong();
+        long room = ceiling == 0 ? UNLIMITED : ceiling - usedBytes.getAsLong() - promisedBytes;
         roomBytes = room;
         bytes = ceiling;
         validUntilNs = clock.nowNs() + Math.clamp(room / FILLED_BYTES_PER_NS / cores, INTERVAL_NS_MIN, INTERVAL_NS_MAX);

@@ -24,6 +24,16 @@ class MemoryCeilingTest {
     }
 
     @Test
+    void promisedMemoryCountsAsUsed() {
+        usedBytes = ceiling.bytes() - 50 * MIB;
+
+        ceiling.promise(50 * MIB);
+        assertFalse(ceiling.hasRoom(1));
+        ceiling.promise(-50 * MIB);
+        assertTrue(ceiling.hasRoom(50 * MIB));
+    }
+
+    @Test
     void noticesGrowthBeforeItExceedsTheCeiling() {
         while (!ceiling.isNear()) {
             usedBytes += MIB;
