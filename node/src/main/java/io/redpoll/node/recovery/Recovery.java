@@ -601,12 +601,18 @@ public final class Recovery implements AutoCloseable {
         try {
             loadingLibrary.accept(text);
         } catch (CommandException e) {
-            if (!hasStarted || !dispatch.state().is(ServingState.FOLLOWER)) {
+            if (hasStarted && dispatch.state().is(ServingState.FOLLOWER)) {
+                // Clients may hold the heap that it needs. A full resynchronization brings it back.
+                LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
+                hasSkippedWrite = true;
+            } else if (e == CommandException.NEEDS_TOO_MUCH) {
+                LOG.log(
+                        Level.WARNING,
+                        "The heap has no room to load a library. Its text is kept, but FUNCTION LIST shows it without"
+                                + " functions until you load it again, or restart with more memory");
+            } else {
                 throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
             }
-            // Clients may hold the heap that it needs. A full resynchronization brings it back.
-            LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
-            hasSkippedWrite = true;
         }
     }
 

@@ -23,6 +23,7 @@ final class AcceptedLibraryQuota implements MemoryQuota {
     private static final long COPIES_OF_A_TOKEN = 4;
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();
+    private boolean hasRefused;
 
     /// Compiles a text, and measures the heap meanwhile. The estimate for clients is several times too high for
     /// most.
@@ -57,7 +58,12 @@ final class AcceptedLibraryQuota implements MemoryQuota {
             LockSupport.parkNanos(RETRY_NS);
         }
         account.release(growth);
+        hasRefused = true;
         return false;
+    }
+
+    boolean hasRefused() {
+        return hasRefused;
     }
 
     @Override

@@ -259,9 +259,17 @@ public final class FunctionCommands implements Family {
 
     /// Loads a library from a file or another node, and replaces one with the same name.
     ///
-    /// @throws CommandException if the text is not a library
+    /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH] if the heap has no
+    ///     room to run it. Its text is then kept, without functions
     public void restore(byte[] text) {
-        functions.add(load(text, true), true);
+        try {
+            functions.add(load(text, true), true);
+        } catch (CommandException e) {
+            if (e == CommandException.NEEDS_TOO_MUCH) {
+                functions.add(LibraryLoader.textOnly(LuaString.wrap(text)), true);
+            }
+            throw e;
+        }
     }
 
     /// Compiles libraries that will replace all others.

@@ -56,10 +56,7 @@ final class LibraryLoader {
     /// @throws CommandException if the text is not a library
     static FunctionLibrary load(
             LuaString text, ScriptEngine engine, long memoryMax, @Nullable ScheduledExecutorService timer) {
-        int end = 0;
-        while (end < text.length() && text.byteAt(end) != '\n') {
-            end++;
-        }
+        int end = firstLineEnd(text);
         if (end > Slice.TEXT_BYTES_MAX && timer != null) {
             throw CommandException.error("Invalid library metadata");
         }
@@ -67,6 +64,25 @@ final class LibraryLoader {
         var loader = new LibraryLoader(timer == null ? Long.MAX_VALUE : Functions.HEAP_BYTES_MAX);
         long runBytesMax = timer == null ? ACCEPTED_BYTES_MAX : memoryMax;
         return loader.load(name, text, text.substring(end, text.length()), engine, runBytesMax, timer);
+    }
+
+    /// A library without functions, which only keeps its text for snapshots.
+    static FunctionLibrary textOnly(LuaString text) {
+        return new FunctionLibrary(
+                nameIn(text, firstLineEnd(text)),
+                text,
+                Map.of(),
+                new ReentrantLock(),
+                new LibraryMemory(List.of(), 0),
+                new CapturedVariables(List.of()));
+    }
+
+    private static int firstLineEnd(LuaString text) {
+        int end = 0;
+        while (end < text.length() && text.byteAt(end) != '\n') {
+            end++;
+        }
+        return end;
     }
 
     private static String nameIn(LuaString text, int end) {
@@ -131,6 +147,9 @@ final class LibraryLoader {
             run.call(run.load(code));
             run.checkpoint(); // code without loops and calls has none, but can take minutes at each restart
         } catch (LuaError error) {
+            if (accepted.hasRefused()) {
+                throw CommandException.NEEDS_TOO_MUCH;
+            }
             throw CommandException.ofLatin("ERR Error registering functions: " + ScriptEngine.message(error));
         } catch (LuaStopped stopped) {
             throw CommandException.error("Error registering functions: FUNCTION LOAD timeout");

@@ -158,18 +158,60 @@ class LimitedReplayTest {
 
     @Test
     void libraryIsLoadedBeforeTheTextsOfLaterOnesAreRead() throws IOException {
-        var load = "FUNCTION LOAD \"#!lua name=%s\\n%s\\nredis.register_function('%1$s', function() return 1 end)\"";
         try (var master = new NodeProcess(directory);
                 var client = new RespClient(master.port)) {
-            var needsMuch = "local s, t = 'x', {} for i = 1, 18 do s = s .. s end for i = 1, 112 do t[i] = s .. i end";
-            assertEquals("$first", client.ask(load.formatted("first", needsMuch)));
+            assertEquals("$first", client.ask(loadCommand("first", needing(28))));
             for (int i = 0; i < 20; i++) {
-                assertEquals("$f" + i, client.ask(load.formatted("f" + i, "--" + "x".repeat(1_000_000))));
+                assertEquals("$f" + i, client.ask(loadCommand("f" + i, "--" + "x".repeat(1_000_000))));
             }
             assertEquals("+OK", client.ask("SAVE"));
         }
 
         assertAfterRestart(":1", "FCALL first 0");
+    }
+
+    @Test
+    void libraryThatDoesNotFitKeepsItsText() throws IOException {
+        try (var master = new NodeProcess(directory);
+                var client = new RespClient(master.port)) {
+            assertEquals("$large", client.ask(loadCommand("large", needing(45))));
+            assertEquals("+OK", client.ask("SAVE"));
+        }
+
+        try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory);
+                var client = new RespClient(master.port)) {
+            assertEquals("-ERR Function not found", client.ask("FCALL large 0"));
+            assertTrue(master.log().contains("Its text is kept"), master.log());
+            assertEquals("+OK", client.ask("SAVE"));
+        }
+
+        try (var master = new NodeProcess(directory);
+                var client = new RespClient(master.port)) {
+            assertEquals(":1", client.ask("FCALL large 0"));
+        }
+    }
+
+    private static String loadCommand(String name, String code) {
+        return "FUNCTION LOAD \"#!lua name=%s\\n%s\\nredis.register_function('%1$s', function() return 1 end)\""
+                .formatted(name, code);
+    }
+
+    /// Code that needs this much memory while it runs.
+    private static String needing(int mib) {
+        return "local s, t = 'x', {} for i = 1, 18 do s = s .. s end for i = 1, %d do t[i] = s .. i end"
+                .formatted(4 * mib);
+    }
+
+    @Test
+    void scriptLeavesRoomForTheJournalsCopyOfItsRecord() throws IOException {
+        try (var master = NodeProcess.limitedTo(512, directory, "--appendonly", "yes");
+                var client = new RespClient(master.port)) {
+            var reply = client.ask("EVAL \"local s = ('x'):rep(65536) for i = 1, 1440 do redis.call('SET', 'k', s) end"
+                    + " for i = 1, 1000 do redis.call('SETRANGE', i, 500000, 'x') end\" 0");
+
+            assertTrue(reply.startsWith("-OOM"), reply);
+            assertTrue(master.peakMib() < 512);
+        }
     }
 
     @Test
