@@ -58,7 +58,7 @@ public final class CommandMemory {
             if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.mustRun()) {
                 requireShortKeys();
             }
-            reserve(call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : bytes);
+            reserve(call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : (COPIES_OF_A_WRITE - 1) * bytes);
         }
     }
 

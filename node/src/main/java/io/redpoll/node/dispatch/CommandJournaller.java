@@ -226,11 +226,11 @@ final class CommandJournaller {
     ///
     /// @throws CommandException if the command may make the record too long
     void requireRoom(Call call) {
-        if (groupCount == 0 || !call.command().isWrite) {
+        if (!call.command().isWrite) {
             return;
         }
         long bytes = group.size() + call.bytesFrom(0);
-        if (bytes > groupBytesMax) {
+        if (groupCount > 0 && bytes > groupBytesMax) {
             throw CommandException.TRANSACTION_TOO_LONG;
         }
         // A replica needs a second copy, besides the one that is promised to the journal.
