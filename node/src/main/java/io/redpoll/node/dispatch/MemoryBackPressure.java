@@ -31,7 +31,7 @@ final class MemoryBackPressure {
         if (MemoryCeiling.PROCESS.bytes() == 0) {
             isShort = false;
         } else {
-            evictionLimit.followCeiling();
+            evictionLimit.followCeiling(nowMs);
             shortSinceMs = isShort && Math.abs(nowMs - lastMs) < GAP_MS_MAX ? shortSinceMs : nowMs;
             lastMs = nowMs;
             isShort = MemoryCeiling.PROCESS.isNear() || evictionLimit.isFarExceeded();

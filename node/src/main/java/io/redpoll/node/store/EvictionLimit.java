@@ -17,6 +17,9 @@ public final class EvictionLimit {
     /// With a smaller `maxmemory`, the few regions that are always partly empty would count as fragmentation.
     private static final long FRAGMENTED_BYTES_MIN = 128L << 20;
 
+    /// A shorter lack of memory, as in a burst of requests, does not evict more than half of the data.
+    private static final long SHORTAGE_MS_MAX = 10_000;
+
     private final KeyspaceConfig config;
     private final Slab slab;
 
@@ -25,6 +28,9 @@ public final class EvictionLimit {
 
     private volatile long seenRoomBytes;
     private volatile long lastingWasteBytes;
+
+    /// When half of [#FITTING_BYTES_MAX] stopped fitting; [#NONE] if it fits.
+    private volatile long shortSinceMs = NONE;
 
     /// The free space in spans that counts as data.
     private volatile long countedBytes;
@@ -44,17 +50,23 @@ public final class EvictionLimit {
 
     /// Adapts the limit to the memory that everything else in the process leaves to the allocator. At least a ninth of
     /// that is for the free space that defragmentation does not remove. Fast.
-    public void followCeiling() {
+    public void followCeiling(long nowMs) {
         if (FITTING_BYTES_MAX == NONE) {
             return; // a ceiling that is derived from maxmemory always has room for the data
         }
         long room = MemoryCeiling.PROCESS.spareBytes();
-        if (room != seenRoomBytes) {
+        if (room != seenRoomBytes || shortSinceMs != NONE) {
             seenRoomBytes = room;
             long available = slab.reserved() + room;
             long forData = available - Math.max(available / 9, lastingWasteBytes);
-            fittingBytes = Math.clamp(forData, FITTING_BYTES_MAX / 2, FITTING_BYTES_MAX);
+            fittingBytes = Math.clamp(forData, fittingBytesMin(forData, nowMs), FITTING_BYTES_MAX);
         }
+    }
+
+    private long fittingBytesMin(long forData, long nowMs) {
+        long sinceMs = forData >= FITTING_BYTES_MAX / 2 ? NONE : Math.min(shortSinceMs, nowMs);
+        shortSinceMs = sinceMs;
+        return FITTING_BYTES_MAX / (sinceMs != NONE && nowMs - sinceMs > SHORTAGE_MS_MAX ? 16 : 2);
     }
 
     /// Whether the data has passed the limit by so much that it takes the memory of the heap and the buffers.
