@@ -286,6 +286,7 @@ final class TlsFiles {
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
                     .endpointIdentificationAlgorithm("")
+                    .sessionCacheSize(1) // no session is resumed, and 0 means no limit
                     .build();
         } catch (SSLException | GeneralSecurityException e) {
             throw new TlsException(String.valueOf(e.getMessage()), e);

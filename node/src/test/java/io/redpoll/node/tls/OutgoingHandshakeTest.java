@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.util.concurrent.ConcurrentSkipListSet;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,26 @@ class OutgoingHandshakeTest {
 
     @TempDir
     private Path directory;
+
+    private final JdkSslContext tls = client();
+
+    OutgoingHandshakeTest() throws IOException {}
+
+    /// A resumed session has the time of the first one.
+    @Test
+    void noSessionIsResumed() throws Exception {
+        var times = new ConcurrentSkipListSet<Long>();
+        try (var server = serve(
+                "TLSv1.3",
+                NAME_BYTES,
+                (client, _) -> times.add(client.getSession().getCreationTime()))) {
+            readOverSocket(server);
+            readOverSocket(server);
+            assertEquals(2, times.size());
+            failureOfCall(server);
+            assertTrue(times.size() > 2);
+        }
+    }
 
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
@@ -131,14 +152,12 @@ class OutgoingHandshakeTest {
     private String readOverSocket(ServerSocket server, int bytes) throws IOException {
         try (var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
-            var in = plain.encrypt(client().context(), HOST, server.getLocalPort())
-                    .in();
+            var in = plain.encrypt(tls.context(), HOST, server.getLocalPort()).in();
             return new String(in.readNBytes(bytes), StandardCharsets.UTF_8);
         }
     }
 
     private String failureOfCall(ServerSocket server) throws IOException {
-        var tls = client();
         var channel = new PeerChannels(() -> new PeerLogin("", "", ""), () -> tls)
                 .to(HOST, server.getLocalPort())
                 .build();
@@ -175,20 +194,20 @@ class OutgoingHandshakeTest {
         for (int i = 0; i < authorities.length; i++) {
             authorities[i] = read(new TestAuthority(directory, i + "a".repeat(NAME_BYTES - 20)).certificate());
         }
-        var tls = (JdkSslContext) SslContextBuilder.forServer(own.privateKey(), read(own.certificate()))
+        var ofServer = (JdkSslContext) SslContextBuilder.forServer(own.privateKey(), read(own.certificate()))
                 .sslProvider(SslProvider.JDK)
                 .trustManager(authorities)
                 .build();
         var server = new ServerSocket(Ports.take(), 1, InetAddress.getLoopbackAddress());
-        Thread.ofVirtual().start(() -> reply(server, tls.context(), protocol, prelude));
+        Thread.ofVirtual().start(() -> reply(server, ofServer.context(), protocol, prelude));
         return server;
     }
 
-    private static void reply(ServerSocket server, SSLContext tls, String protocol, Prelude prelude) {
+    private static void reply(ServerSocket server, SSLContext ofServer, String protocol, Prelude prelude) {
         while (!server.isClosed()) {
             try (var plain = server.accept()) {
                 plain.setTcpNoDelay(true);
-                var client = (SSLSocket) tls.getSocketFactory().createSocket(plain, null, true);
+                var client = (SSLSocket) ofServer.getSocketFactory().createSocket(plain, null, true);
                 client.setEnabledProtocols(new String[] {protocol});
                 client.setWantClientAuth(true);
                 client.startHandshake();

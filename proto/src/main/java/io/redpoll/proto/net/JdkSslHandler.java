@@ -13,6 +13,10 @@ import javax.net.ssl.SSLException;
 ///
 /// An outgoing connection also fails if the server starts a TLS 1.2 renegotiation, which would not be charged.
 public final class JdkSslHandler extends SslHandler {
+    /// The JDK resumes no session with a server that has this port. A resumed session and its tickets stay in the heap
+    /// as long as the connection that got the first ticket, so they would add up without limit.
+    public static final int NO_RESUMPTION_PORT = -1;
+
     private final DataWatch watch = new DataWatch();
     private final PostHandshakeLimit limit;
 

@@ -18,6 +18,7 @@ import javax.net.ssl.SSLSocket;
 public final class OutgoingSocket extends Socket {
     private final OutgoingCharge charge = new OutgoingCharge();
     private volatile boolean isInHandshake;
+    private volatile boolean isEncrypted;
 
     /// Whether the JDK has returned data from the last record that it has read.
     private boolean recordHasData;
@@ -39,6 +40,7 @@ public final class OutgoingSocket extends Socket {
     /// Runs the handshake on the connected socket.
     public Streams encrypt(SSLContext context, String host, int port) throws IOException {
         isInHandshake = true;
+        isEncrypted = true;
         try {
             var encrypted = (SSLSocket) context.getSocketFactory().createSocket(this, host, port, true);
             encrypted.startHandshake();
@@ -48,6 +50,12 @@ public final class OutgoingSocket extends Socket {
             isInHandshake = false;
             charge.release();
         }
+    }
+
+    /// Hides the port from the JDK's TLS: see [JdkSslHandler#NO_RESUMPTION_PORT].
+    @Override
+    public int getPort() {
+        return isEncrypted ? JdkSslHandler.NO_RESUMPTION_PORT : super.getPort();
     }
 
     @Override

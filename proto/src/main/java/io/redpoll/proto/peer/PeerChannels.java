@@ -118,7 +118,8 @@ public final class PeerChannels {
                     .addLast(
                             new KeyUpdateLimit(),
                             HandshakeLimit.outgoing(),
-                            new JdkSslHandler(encryption.newEngine(socket.alloc(), host, port)));
+                            new JdkSslHandler(
+                                    encryption.newEngine(socket.alloc(), host, JdkSslHandler.NO_RESUMPTION_PORT)));
         }
         socket.pipeline().addLast(new UpgradeHandshake(login.get(), request, encryption != null));
         if (isBounded) {
