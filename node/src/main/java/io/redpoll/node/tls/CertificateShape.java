@@ -1,7 +1,9 @@
 package io.redpoll.node.tls;
 
 import io.redpoll.proto.net.IndefiniteLengths;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
+import java.util.regex.Pattern;
 
 /// Limits the depth and the number of the DER elements in a certificate (X.690), without parsing their values.
 ///
@@ -17,6 +19,14 @@ final class CertificateShape {
 
     /// A usual certificate has about 100, and one more for each host name.
     static final int ELEMENTS_MAX = 2_000;
+
+    /// The OIDs of the algorithms whose parameters are algorithms: ECDSA, RSA-PSS and RSA-OAEP. They are searched in
+    /// all bytes, because the JDK descends into parameters whatever their tag is.
+    private static final Pattern NESTING_ALGORITHM =
+            Pattern.compile("\\x2a\\x86\\x48(\\xce\\x3d\\x04\\x03|\\x86\\xf7\\x0d\\x01\\x01[\\x07\\x0a])");
+
+    /// A real certificate has up to three, and some more if it lists the capabilities of S/MIME.
+    private static final int NESTING_ALGORITHMS_MAX = 8;
 
     private static final int OCTET_STRING = 0x04;
     private static final int SEQUENCE = 0x30;
@@ -47,6 +57,10 @@ final class CertificateShape {
             }
         }
         new CertificateShape(encoded).checkElements(0, encoded.length, 1, DEPTH_MAX);
+        var bytes = new String(encoded, StandardCharsets.ISO_8859_1);
+        if (NESTING_ALGORITHM.matcher(bytes).results().count() > NESTING_ALGORITHMS_MAX) {
+            throw new CertificateException("the certificate is nested too deeply");
+        }
     }
 
     private void checkElements(int start, int end, int depth, int depthMax) throws CertificateException {

@@ -72,6 +72,17 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
+    void algorithmsBehindTheTagOfAnIntegerAreRefused() {
+        var algorithm = der("30", ECDSA_WITH_SPECIFIED);
+        for (int i = 0; i < 10; i++) {
+            algorithm = der("30", ECDSA_WITH_SPECIFIED + algorithm);
+        }
+        var oaep = der("30", "06092a864886f70d010107" + der("02", der("a0", algorithm)));
+
+        assertRefused(TOO_DEEP, certificate(oaep, KEY, names(1)));
+    }
+
+    @Test
     void elementsInExtensionsAreCounted() throws CertificateException {
         var real = parse(certificate(ED25519, KEY, names(1_900)));
         assertEquals(1_900, real.getSubjectAlternativeNames().size());
