@@ -11,6 +11,7 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.util.ReferenceCountUtil;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -43,7 +44,10 @@ final class TlsFiles {
     private static final int CHAIN_BYTES_MAX = 16 << 10;
 
     /// Cached sessions are on the heap. The default heap allows the default of `tls-session-cache-size`.
-    private static final long CACHED_SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (5 << 10);
+    /// BoringSSL also keeps their chains outside the heap, which must fit into the margin of the ceiling.
+    private static final long CACHED_SESSIONS_MAX = Math.min(
+            HeapBudget.CLIENTS.bytesMax() / (5 << 10),
+            MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 128 / CHAIN_BYTES_MAX);
 
     /// The names of the links that `openssl rehash` creates in a directory of certificates. OpenSSL ignores other
     /// files.
