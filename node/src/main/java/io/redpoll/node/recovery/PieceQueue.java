@@ -55,9 +55,11 @@ final class PieceQueue implements AutoCloseable {
         this.ceiling = ceiling;
     }
 
-    /// The length above which a string should be spread over several pieces.
+    /// The length above which a string should be spread over several pieces. Four copies of a shorter one fit into the
+    /// margin of the ceiling.
     long stringBytesMax() {
-        return ceiling.bytes() == 0 ? Long.MAX_VALUE : ceiling.bytes() / CEILING_PARTS / 4;
+        long bytes = ceiling.bytes();
+        return bytes == 0 ? Long.MAX_VALUE : Math.min(bytes / CEILING_PARTS / 4, (4 << 20) + bytes / 512);
     }
 
     /// Adds a piece. The queue owns it from now on, also if this fails.
