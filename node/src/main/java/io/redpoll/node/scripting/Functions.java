@@ -55,7 +55,10 @@ public final class Functions {
     }
 
     static long heapBytes(FunctionLibrary library) {
-        return LIBRARY_HEAP_BYTES + library.code().length() + library.memory().bytes();
+        return LIBRARY_HEAP_BYTES
+                + library.name().length()
+                + library.code().length()
+                + library.memory().bytes();
     }
 
     /// How much the calls of one library may allocate before its memory is measured again.

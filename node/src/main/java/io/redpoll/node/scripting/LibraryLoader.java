@@ -57,7 +57,7 @@ final class LibraryLoader {
     static FunctionLibrary load(
             LuaString text, ScriptEngine engine, long memoryMax, @Nullable ScheduledExecutorService timer) {
         int end = firstLineEnd(text);
-        if (end > Slice.TEXT_BYTES_MAX && timer != null) {
+        if (end > Slice.TEXT_BYTES_MAX) {
             throw CommandException.error("Invalid library metadata");
         }
         var name = nameIn(text, end);
