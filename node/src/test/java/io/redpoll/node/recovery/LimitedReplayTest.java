@@ -121,7 +121,7 @@ class LimitedReplayTest {
 
         var failure = assertThrows(IOException.class, () -> startMaster().close());
 
-        assertTrue(failure.getMessage().contains("does not fit into the memory limit"), failure.getMessage());
+        assertTrue(failure.toString().contains("does not fit into the memory limit"), failure.toString());
     }
 
     private void writeFile(Stream<String> commands) throws IOException {
