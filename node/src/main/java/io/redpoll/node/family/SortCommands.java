@@ -309,6 +309,7 @@ public final class SortCommands implements Family {
             forEach(call, wanted, rows, value -> values.add(value == null ? none : value));
             call.reply().integer(values.count());
             journal(call, values, target);
+            call.memory().reserve(values.elementBytes()); // for the list
             if (values.count() == 0) {
                 call.keys().delete(target);
                 return;

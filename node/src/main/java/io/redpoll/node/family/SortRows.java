@@ -37,6 +37,7 @@ final class SortRows implements AutoCloseable {
     private final MemoryCheck check;
     private final Slice view = new Slice();
     private long takenBytes;
+    private long elementBytes;
     private long rows;
     private int capacity;
     private int count;
@@ -55,6 +56,11 @@ final class SortRows implements AutoCloseable {
 
     int count() {
         return count;
+    }
+
+    /// The total length of the elements.
+    long elementBytes() {
+        return elementBytes;
     }
 
     /// The element of a row, valid until the next call.
@@ -83,6 +89,7 @@ final class SortRows implements AutoCloseable {
             grow();
         }
         long row = row(count++);
+        elementBytes += element.length();
         Memory.putLong(row + ELEMENT, copy(element));
         Memory.putInt(row + ELEMENT_LENGTH, element.length());
         if (byText) {

@@ -118,7 +118,11 @@ public final class KeyspaceRdbSink implements RdbSink {
         if (2L * pairs + XADD_WORDS > RespLimits.MASTER.arguments()) {
             access.refuseIfReplicating();
         }
-        access.requireLoadRoom(0);
+        long bytes = 0;
+        for (int i = 0; i < 2 * pairs; i++) {
+            bytes += words.apply(i).length();
+        }
+        access.requireLoadRoom(bytes);
         createStream();
         access.streams().append(id, words, 0, pairs);
     }
@@ -146,7 +150,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void producerId(Slice producer, Slice id, StreamId entry) {
-        access.requireLoadRoom(id.length());
+        access.requireLoadRoom((long) producer.length() + id.length());
         access.streams().producerIds().add(producer, id, entry);
     }
 
