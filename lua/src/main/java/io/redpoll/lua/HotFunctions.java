@@ -25,6 +25,9 @@ final class HotFunctions {
     /// See [LuaCode#compileHotFunctionsWhile].
     static volatile BooleanSupplier processHasRoom = () -> true;
 
+    /// See [LuaCode#pauseCompiledFunctions].
+    static volatile boolean isPaused;
+
     private static final ThreadPoolExecutor COMPILER = new ThreadPoolExecutor(
             1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), HotFunctions::thread);
 

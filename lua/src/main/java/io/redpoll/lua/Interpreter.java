@@ -21,6 +21,7 @@ final class Interpreter {
     /// Calls the function at the stack index `function`, and returns when the call has returned. The arguments are
     /// above the function, up to the top of the stack. The results replace the function and its arguments.
     static void call(LuaRun run, Coroutine coroutine, int function, int wanted) {
+        run.checkpoint();
         run.enterHostCall();
         int floor = coroutine.depth + 1;
         if (enter(run, coroutine, function, wanted) == ENTERED) {
@@ -100,7 +101,11 @@ final class Interpreter {
             closure.prototype.warm(run);
             return ENTERED;
         }
-        return run.compiledDepth < COMPILED_MAX ? run(run, coroutine, frame, closure, compiled) : ENTERED;
+        return mayEnterCompiled(run) ? run(run, coroutine, frame, closure, compiled) : ENTERED;
+    }
+
+    private static boolean mayEnterCompiled(LuaRun run) {
+        return run.compiledDepth < COMPILED_MAX && !HotFunctions.isPaused;
     }
 
     private static int run(
@@ -396,7 +401,7 @@ final class Interpreter {
                             var compiled = prototype.compiledAt(pc);
                             if (compiled == null) {
                                 prototype.warm(run, pc, at);
-                            } else if (run.compiledDepth < COMPILED_MAX) {
+                            } else if (mayEnterCompiled(run)) {
                                 frame.pc = pc;
                                 if (!goesOn(run, coroutine, frame, floor, compiled)) {
                                     return;
@@ -517,7 +522,7 @@ final class Interpreter {
                             var compiled = prototype.compiledAt(pc);
                             if (compiled == null) {
                                 prototype.warm(run, pc, at);
-                            } else if (run.compiledDepth < COMPILED_MAX) {
+                            } else if (mayEnterCompiled(run)) {
                                 frame.pc = pc;
                                 if (!goesOn(run, coroutine, frame, floor, compiled)) {
                                     return;

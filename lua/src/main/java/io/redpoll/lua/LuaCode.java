@@ -60,4 +60,10 @@ public final class LuaCode {
     public static void compileHotFunctionsWhile(BooleanSupplier hasRoom) {
         HotFunctions.processHasRoom = hasRoom;
     }
+
+    /// Sets whether all functions of the process are interpreted. The JVM compiles a class again whenever it takes a
+    /// new branch, and needs more memory for that each time.
+    public static void pauseCompiledFunctions(boolean isPaused) {
+        HotFunctions.isPaused = isPaused;
+    }
 }

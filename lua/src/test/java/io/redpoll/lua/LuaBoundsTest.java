@@ -30,6 +30,7 @@ final class LuaBoundsTest {
                 "while true do local ok = pcall(function() while true do end end) end",
                 "local t = setmetatable({}, {__index = function(t, k) return t[k + 1] end}) while true do pcall(function() return t[1] end) end",
                 "local t = setmetatable({}, {__lt = function() while true do end end}) return t < t",
+                "return setmetatable({}, {__index = function(t, k) if k > 0 then return t[k - 1], t[k - 1] end end})[90]",
                 "for k in function() return 1 end do end",
                 "for k in pairs({1, 2, 3}) do while true do end end",
                 "coroutine.wrap(function() while true do end end)()",

@@ -227,6 +227,7 @@ final class PatternFunctions {
         /// Adds the template with its `%0` to `%9` replaced. A percent sign at the end of the template adds a zero
         /// byte.
         private void addFilledIn(byte[] template, int start, int end) {
+            call.run().checkpoint();
             int at = 0;
             while (at < template.length) {
                 int c = template[at++];

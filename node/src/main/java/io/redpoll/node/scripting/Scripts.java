@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import io.redpoll.lua.LuaCode;
 import io.redpoll.lua.LuaError;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaStopped;
@@ -11,6 +12,7 @@ import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.command.UndeclaredKeyException;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.LongCommands;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.Comparator;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -180,5 +182,10 @@ public final class Scripts implements AutoCloseable {
     public void close() {
         running.forEach(script -> script.run.stop());
         watch.close();
+    }
+
+    /// Lets scripts run without compiled code while the process is above its ceiling. Called periodically.
+    public static void followCeiling() {
+        LuaCode.pauseCompiledFunctions(!MemoryCeiling.PROCESS.hasRoom(0));
     }
 }
