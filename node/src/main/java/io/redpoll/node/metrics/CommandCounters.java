@@ -26,6 +26,9 @@ public final class CommandCounters {
     private @Nullable LatencyHistogram[] latencies = new LatencyHistogram[0];
     private int histograms;
 
+    /// Written after the arrays have grown, so that other threads see all of them.
+    private volatile int size;
+
     CommandCounters(SharedLatencies shared) {
         this.shared = shared;
     }
@@ -37,6 +40,7 @@ public final class CommandCounters {
         rejected = Arrays.copyOf(rejected, commands);
         failed = Arrays.copyOf(failed, commands);
         latencies = Arrays.copyOf(latencies, commands);
+        size = commands;
     }
 
     /// Counts a call that was run, with its duration.
@@ -110,7 +114,7 @@ public final class CommandCounters {
         }
 
         Sum plus(CommandCounters counters, int command) {
-            return command >= counters.calls.length
+            return command >= counters.size
                     ? this
                     : new Sum(
                             calls + counters.calls[command],
@@ -122,6 +126,6 @@ public final class CommandCounters {
 
     @Nullable
     LatencyHistogram latency(int command) {
-        return command < latencies.length ? latencies[command] : null;
+        return command < size ? latencies[command] : null;
     }
 }
