@@ -106,11 +106,11 @@ public final class PeerChannels {
                     .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
         }
         return builder.eventLoopGroup(PeerLoops.SHARED)
-                .channelFactory(() -> socket(host, port, request))
+                .channelFactory(() -> socket(host, request))
                 .intercept(new LoginAdvice());
     }
 
-    private Channel socket(String host, int port, String request) {
+    private Channel socket(String host, String request) {
         Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
         var encryption = tls.get();
         if (encryption != null) {
