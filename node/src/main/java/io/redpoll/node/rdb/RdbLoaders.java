@@ -47,9 +47,8 @@ final class RdbLoaders implements AutoCloseable {
                 cores, Thread.ofPlatform().name("load-", 0).daemon().factory());
     }
 
-    /// Only one larger entry may be loaded at a time, because each thread checks the memory limit for itself. Each
-    /// needs
-    /// two copies, and a load leaves a sixteenth of the limit free.
+    /// Only one larger entry may be loaded at a time, because each thread checks the memory limit for itself.
+    /// Each needs two copies, and a load leaves a sixteenth of the limit free.
     long entryBytesMax() {
         return MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 32 / all.size();
     }
