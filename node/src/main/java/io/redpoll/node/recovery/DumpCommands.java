@@ -90,6 +90,10 @@ public final class DumpCommands implements Family {
                 return;
             }
             call.expectValue(key, BYTES_RESTORED_IN_A_STEP);
+            if (elements.type() == Type.LIST) {
+                // Its chunks are written as they are. So a list that is too large need not fill the memory first.
+                reserve(room, call.keys().bytes(key, Long.MAX_VALUE));
+            }
             if (elements.isTimed()) {
                 version = versionWithTimes(writer.version());
             }
