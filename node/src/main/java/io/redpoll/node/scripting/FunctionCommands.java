@@ -242,6 +242,9 @@ public final class FunctionCommands implements Family {
     }
 
     private static long heapBytesMax(Call call) {
+        if (call.data().isLoading()) {
+            return Long.MAX_VALUE; // the next rewrite would lose a skipped library
+        }
         return call.mustRun() ? Functions.ACCEPTED_HEAP_BYTES_MAX : Functions.HEAP_BYTES_MAX;
     }
 

@@ -22,7 +22,7 @@ public final class Functions {
     /// are [measured again][#uncountedBytesMax()].
     static final long HEAP_BYTES_MAX = Math.min(32L << 20, HeapBudget.FUNCTIONS.bytesMax() / 5 * 4);
 
-    /// Like [#HEAP_BYTES_MAX], with those from a master or a file. The commands of a master need the rest.
+    /// Like [#HEAP_BYTES_MAX], with those from a master, whose commands need the rest.
     static final long ACCEPTED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
 
     /// How much calls may add to all libraries together, even if those from a master or a file exceed the limit.
@@ -35,7 +35,6 @@ public final class Functions {
     private volatile Loaded loaded = new Loaded(Map.of(), Map.of());
 
     /// @param replacesAll whether all present libraries will be removed; otherwise only those with the same names
-    /// @param bytesMax [#HEAP_BYTES_MAX] or [#ACCEPTED_HEAP_BYTES_MAX]
     /// @throws CommandException if the libraries would then take more
     void requireRoomFor(List<FunctionLibrary> added, boolean replacesAll, long bytesMax) {
         var after = new HashMap<>(replacesAll ? Map.of() : loaded.libraries);

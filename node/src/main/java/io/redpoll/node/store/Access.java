@@ -254,6 +254,11 @@ public final class Access {
         keyspace.loadLimit().require(bytes);
     }
 
+    /// Whether the node's own files are being loaded into this keyspace.
+    public boolean isLoading() {
+        return keyspace.loadLimit().isLoading();
+    }
+
     /// Throws if a master's data is being applied under a [LoadLimit].
     public void refuseIfReplicating() {
         keyspace.loadLimit().refuseIfReplicating();

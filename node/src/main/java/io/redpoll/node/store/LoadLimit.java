@@ -40,7 +40,7 @@ public final class LoadLimit {
     /// @throws IOException if the load fails, or the data fits neither into the memory nor on the disk
     public <T> T run(Load<T> load) throws IOException {
         isExceeded = false;
-        isLoading = MemoryCeiling.LIMIT_BYTES > 0;
+        isLoading = true;
         Swap.PROCESS.setLoading(true);
         try {
             var result = load.run();
@@ -59,6 +59,10 @@ public final class LoadLimit {
             isLoading = false;
             Swap.PROCESS.setLoading(false);
         }
+    }
+
+    boolean isLoading() {
+        return isLoading;
     }
 
     /// Until [#endReplication()], a write that does not fit fails, and so do all writes after it.

@@ -191,6 +191,19 @@ class LimitedReplayTest {
         }
     }
 
+    @Test
+    void replayLoadsMoreLibrariesThanAReplicaAccepts() throws IOException {
+        try (var master = new NodeProcess(directory, "--appendonly", "yes", "--appendfsync", "always");
+                var client = new RespClient(master.port)) {
+            var comment = "--" + "x".repeat(950_000);
+            for (int i = 0; i < 19; i++) {
+                assertEquals("$f" + i, client.ask(loadCommand("f" + i, comment)));
+            }
+        }
+
+        assertAfterRestart(":1", "FCALL f18 0");
+    }
+
     private static String loadCommand(String name, String code) {
         return "FUNCTION LOAD \"#!lua name=%s\\n%s\\nredis.register_function('%1$s', function() return 1 end)\""
                 .formatted(name, code);
