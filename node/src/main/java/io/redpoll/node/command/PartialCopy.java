@@ -18,6 +18,8 @@ import java.util.stream.IntStream;
 /// copied elements, and a later part overwrites the others. It is skipped if a later part contains its whole effect.
 /// Any other command *breaks* the copy, and the value must be copied at once instead.
 public final class PartialCopy {
+    /// How many members or chunks are measured to estimate the number of parts.
+    private static final int SAMPLES = 1_024;
 
     private enum State {
         NEW,
@@ -81,7 +83,7 @@ public final class PartialCopy {
     /// Writes the next part, unless the copy is broken. The key's slot must be locked.
     public void writePart() {
         if (state == State.NEW) {
-            partsLeft = access.keys().bytes(key, ElementIterator.SAMPLES) / partBytes + 1;
+            partsLeft = access.keys().bytes(key, SAMPLES) / partBytes + 1;
         }
         if (state != State.BROKEN) {
             partsLeft--;

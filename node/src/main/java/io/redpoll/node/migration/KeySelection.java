@@ -31,14 +31,14 @@ final class KeySelection implements SnapshotSink {
 
     @Override
     public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        if (isNew(key) && !omits(key, value.length())) {
+        if (isNew(key) && !omits(key, value.length() > SMALL_VALUE_BYTES_MAX)) {
             buffer.string(database, key, value, expiresAtMs, mark);
         }
     }
 
     @Override
     public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        if (isNew(key) && !omits(key, value.externalBytes())) {
+        if (isNew(key) && !omits(key, value.isLargerThan(SMALL_VALUE_BYTES_MAX))) {
             buffer.elements(database, key, value, expiresAtMs, mark);
         }
     }
@@ -47,8 +47,7 @@ final class KeySelection implements SnapshotSink {
         return hashMin == 0 || Long.compareUnsigned(key.hash(), hashMin) >= 0;
     }
 
-    private boolean omits(Slice key, long valueBytes) {
-        boolean isLarge = valueBytes > SMALL_VALUE_BYTES_MAX;
+    private boolean omits(Slice key, boolean isLarge) {
         boolean omits = (isLarge || buffer.isFull()) && key.length() <= NAME_BYTES_MAX;
         if (omits) {
             (isLarge ? large : postponed).add(key.toBytes());

@@ -12,9 +12,6 @@ import org.jspecify.annotations.Nullable;
 /// The value must not change meanwhile: the slot stays locked. The object is reused, by one thread at a time. Each
 /// element is valid until the next one.
 public final class ElementIterator {
-
-    /// How many members or chunks are measured to estimate the size of a value.
-    public static final int SAMPLES = 16;
     private final ListpackText names = new ListpackText();
     private final ListpackText values = new ListpackText();
     private final Slice view = new Slice();
@@ -115,9 +112,10 @@ public final class ElementIterator {
         }
     }
 
-    /// An estimate of the value's memory in bytes; 0 if it is [packed][#packed()].
-    public long externalBytes() {
-        return ExternalValues.bytes(encoding, value, SAMPLES);
+    /// Whether the value takes more memory than this outside its key's record. Exact, because a sample would miss a few
+    /// large elements. The time is proportional to `bytes` at most.
+    public boolean isLargerThan(long bytes) {
+        return ExternalValues.isLargerThan(encoding, value, bytes);
     }
 
     /// Limits the iteration to some elements, before it begins. The value must not be packed or a stream.

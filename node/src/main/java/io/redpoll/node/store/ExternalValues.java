@@ -11,6 +11,9 @@ final class ExternalValues {
 
     private static final int ENTRIES_OF_A_CHUNK = 100;
 
+    /// The smallest block, and the pointer to it.
+    private static final int ELEMENT_BYTES_MIN = 16;
+
     private final SlabCache cache;
     private final Reclaimer reclaimer;
 
@@ -73,6 +76,11 @@ final class ExternalValues {
             case Encoding.STREAM -> StreamMemory.bytes(value);
             default -> 0;
         };
+    }
+
+    /// Whether the exact [#bytes(int, long, long)] exceed a limit.
+    static boolean isLargerThan(int encoding, long value, long limit) {
+        return elements(encoding, value) * ELEMENT_BYTES_MIN > limit || bytes(encoding, value, Long.MAX_VALUE) > limit;
     }
 
     private static long tableBytes(long value, long samples) {

@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -85,7 +86,7 @@ class LargeValuesTest {
     @ParameterizedTest
     @EnumSource
     void valueIsCopiedOnceAndClientsChangeItMeanwhile(Value value) throws IOException {
-        begin(value);
+        begin(value.element);
 
         boolean isAtSource = write("PEXPIREAT K " + LATER);
         while (isAtSource) {
@@ -99,7 +100,7 @@ class LargeValuesTest {
     @ParameterizedTest
     @ValueSource(strings = {"LPOP", "RPOP"})
     void listIsCopiedOnceIfAPopReachesIntoItsOtherPart(String pop) throws IOException {
-        begin(Value.LIST);
+        begin(Value.LIST.element);
 
         write(pop + " K " + (ELEMENTS - 100));
         write("LPUSHX K head");
@@ -112,7 +113,7 @@ class LargeValuesTest {
     @ParameterizedTest
     @EnumSource
     void valueIsCopiedAgainAfterACommandThatTheTargetCannotRepeat(Value value) throws IOException {
-        begin(value);
+        begin(value.element);
 
         write(value.breakingWrite);
 
@@ -120,11 +121,22 @@ class LargeValuesTest {
         assertEqualValues();
     }
 
+    @Test
+    void valueWithAFewLargeElementsIsCopiedInParts() throws IOException {
+        begin("'HSET', K, i, i % 1500 == 0 and v:rep(1000) or i");
+
+        awaitMove();
+        assertEqualValues();
+        assertCopiedOnce();
+    }
+
     /// Returns when the target has the first part.
-    private void begin(Value value) throws IOException {
+    ///
+    /// @param element see [Value]
+    private void begin(String element) throws IOException {
         for (var key : List.of("{b}", "{c}")) {
             var reply = cluster.atSource.ask("EVAL \"local K = KEYS[1] for i = 1, " + ELEMENTS
-                    + " do local v = i .. string.rep('v', 1000) redis.call(" + value.element + ") end\" 1 " + key);
+                    + " do local v = i .. string.rep('v', 1000) redis.call(" + element + ") end\" 1 " + key);
             assertFalse(reply.startsWith("-"), reply);
         }
         assertEquals(
@@ -154,6 +166,7 @@ class LargeValuesTest {
                 () -> cluster.atSource.ask("CLUSTER GETSLOTMIGRATIONS").contains("success"));
     }
 
+    /// Each copy in parts begins with an UNLINK, and so does a second copy.
     private void assertCopiedOnce() throws IOException {
         var calls = cluster.atTarget.ask("INFO commandstats");
         assertTrue(calls.contains("cmdstat_unlink:calls=1,"), calls);
