@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.memory.ShortageTimer;
 import io.redpoll.node.store.EvictionLimit;
 import io.redpoll.proto.process.MemoryCeiling;
 
@@ -11,16 +12,13 @@ final class MemoryBackPressure {
     /// The clients of a cache expect no error, and a round of defragmentation visits every key.
     private static final long CACHE_WAIT_MS_MAX = 60_000;
 
-    /// After this time without a command, an earlier shortage says nothing about the present one.
-    private static final long GAP_MS_MAX = 1_000;
-
     /// How far above the ceiling the writes may go that usually free memory, or are part of a small transaction.
     private static final long EXCESS_BYTES_MAX = 8 << 20;
 
     private final EvictionLimit evictionLimit;
+    private final ShortageTimer shortage = new ShortageTimer();
     private boolean isShort;
-    private long shortSinceMs;
-    private long lastMs;
+    private long shortMs;
 
     MemoryBackPressure(EvictionLimit evictionLimit) {
         this.evictionLimit = evictionLimit;
@@ -32,10 +30,9 @@ final class MemoryBackPressure {
             isShort = false;
         } else {
             evictionLimit.followCeiling(nowMs);
-            shortSinceMs = isShort && Math.abs(nowMs - lastMs) < GAP_MS_MAX ? shortSinceMs : nowMs;
-            lastMs = nowMs;
             isShort = MemoryCeiling.PROCESS.isNear() || evictionLimit.isFarExceeded();
         }
+        shortMs = shortage.update(isShort, nowMs);
     }
 
     boolean isShort() {
@@ -49,7 +46,7 @@ final class MemoryBackPressure {
 
     /// Makes the current command start again soon, unless memory has been short for too long.
     void holdBack() {
-        if (lastMs - shortSinceMs < (evictionLimit.isCache() ? CACHE_WAIT_MS_MAX : WAIT_MS_MAX)) {
+        if (shortMs < (evictionLimit.isCache() ? CACHE_WAIT_MS_MAX : WAIT_MS_MAX)) {
             throw Route.MEMORY_IS_SHORT;
         }
     }

@@ -3,6 +3,7 @@ package io.redpoll.node.store;
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.node.memory.ShortageTimer;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.process.MemoryCeiling;
 
@@ -29,8 +30,8 @@ public final class EvictionLimit {
     private volatile long seenRoomBytes;
     private volatile long lastingWasteBytes;
 
-    /// When half of [#FITTING_BYTES_MAX] stopped fitting; [#NONE] if it fits.
-    private volatile long shortSinceMs = NONE;
+    /// Runs while half of [#FITTING_BYTES_MAX] does not fit.
+    private final ShortageTimer shortage = new ShortageTimer();
 
     /// The free space in spans that counts as data.
     private volatile long countedBytes;
@@ -55,18 +56,13 @@ public final class EvictionLimit {
             return; // a ceiling that is derived from maxmemory always has room for the data
         }
         long room = MemoryCeiling.PROCESS.spareBytes();
-        if (room != seenRoomBytes || shortSinceMs != NONE) {
+        if (room != seenRoomBytes || shortage.isShort()) {
             seenRoomBytes = room;
             long available = slab.reserved() + room;
             long forData = available - Math.max(available / 9, lastingWasteBytes);
-            fittingBytes = Math.clamp(forData, fittingBytesMin(forData, nowMs), FITTING_BYTES_MAX);
+            boolean isLasting = shortage.update(forData < FITTING_BYTES_MAX / 2, nowMs) > SHORTAGE_MS_MAX;
+            fittingBytes = Math.clamp(forData, FITTING_BYTES_MAX / (isLasting ? 16 : 2), FITTING_BYTES_MAX);
         }
-    }
-
-    private long fittingBytesMin(long forData, long nowMs) {
-        long sinceMs = forData >= FITTING_BYTES_MAX / 2 ? NONE : Math.min(shortSinceMs, nowMs);
-        shortSinceMs = sinceMs;
-        return FITTING_BYTES_MAX / (sinceMs != NONE && nowMs - sinceMs > SHORTAGE_MS_MAX ? 16 : 2);
     }
 
     /// Whether the data has passed the limit by so much that it takes the memory of the heap and the buffers.

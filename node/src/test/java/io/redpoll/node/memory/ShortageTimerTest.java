@@ -1,0 +1,34 @@
+package io.redpoll.node.memory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+class ShortageTimerTest {
+    private final ShortageTimer timer = new ShortageTimer();
+
+    @Test
+    void shortageLastsUntilThereIsEnoughMemory() {
+        assertEquals(0, timer.update(true, 5_000));
+        assertEquals(900, timer.update(true, 5_900));
+        assertEquals(1_800, timer.update(true, 6_800));
+        assertEquals(0, timer.update(false, 6_900));
+        assertEquals(0, timer.update(true, 7_000));
+    }
+
+    @Test
+    void twoBurstsWithAPauseBetweenThemAreTwoShortages() {
+        timer.update(true, 5_000);
+
+        assertEquals(0, timer.update(true, 5_000 + ShortageTimer.GAP_MS_MAX));
+    }
+
+    @Test
+    void clockThatIsSetBackMakesNoShortageNegative() {
+        timer.update(true, 5_000);
+
+        assertEquals(0, timer.update(true, 4_990));
+        assertEquals(0, timer.update(true, 1_000));
+        assertEquals(10, timer.update(true, 1_010));
+    }
+}
