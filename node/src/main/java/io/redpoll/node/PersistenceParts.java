@@ -77,7 +77,7 @@ final class PersistenceParts implements AutoCloseable {
                 () -> SnapshotConfig.of(config),
                 keyspaceConfig::policy,
                 recovery::position,
-                recovery::libraries,
+                () -> recovery.libraries().texts(),
                 Version.REDIS_VERSION,
                 disk,
                 keyspace,

@@ -10,6 +10,7 @@ import io.redpoll.node.recovery.Recovery;
 import io.redpoll.node.scripting.EvalCommands;
 import io.redpoll.node.scripting.FunctionCommands;
 import io.redpoll.node.scripting.Functions;
+import io.redpoll.node.scripting.LibraryStorage;
 import io.redpoll.node.scripting.ScriptCache;
 import io.redpoll.node.scripting.Scripts;
 import java.util.List;
@@ -36,8 +37,7 @@ final class ScriptingParts implements AutoCloseable {
         evalCommands = new EvalCommands(scripts, cache, memoryBytesMax);
         functionCommands = new FunctionCommands(
                 scripts, functions, FunctionPayload::write, FunctionPayload::read, memoryBytesMax, timer);
-        recovery.libraries(
-                functions::texts, functions::clear, functionCommands::restore, functionCommands::replacement);
+        recovery.libraries(new LibraryStorage(scripts, functions));
     }
 
     Functions functions() {

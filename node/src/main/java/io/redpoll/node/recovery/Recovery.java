@@ -8,6 +8,7 @@ import io.redpoll.node.config.SnapshotConfig;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.ReceivedLibraries;
 import io.redpoll.node.dispatch.Replay;
+import io.redpoll.node.dispatch.StoredLibraries;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.AofLoader;
 import io.redpoll.node.journal.AofRollback;
@@ -32,7 +33,6 @@ import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -57,12 +57,9 @@ public final class Recovery implements AutoCloseable {
     private final Disk disk;
     private final DispatchContext dispatch;
     private final Journal journal;
-    private Supplier<List<byte[]>> libraries = List::of;
+    private StoredLibraries libraries = StoredLibraries.NONE;
     private @Nullable SavedPosition savedPosition;
     private Consumer<Keyspace> afterReplayedCommand = _ -> {};
-    private Runnable forgettingLibraries = () -> {};
-    private Consumer<byte[]> loadingLibrary = text -> {};
-    private Function<List<byte[]>, Runnable> replacingLibraries = texts -> () -> {};
     private final Supplier<Keyspace> keyspaces;
     private final Consumer<IOException> fatal;
 
@@ -308,7 +305,7 @@ public final class Recovery implements AutoCloseable {
 
     private AofLoadResult replay(Keyspace into, Runnable afterCommand) throws IOException {
         long began = System.nanoTime();
-        forgetLibraries();
+        libraries.clear(); // the file has its own
         AofLoadResult loaded;
         try (var replay = new Replay(dispatch, into, afterCommand)) {
             loaded = new AofLoader(config, disk).load(new CommandSink() {
@@ -397,6 +394,8 @@ public final class Recovery implements AutoCloseable {
         } else {
             loadAfterDeletion(this::reload);
         }
+        // Clients may have held the heap that a library needs. A full resynchronization brings its functions back.
+        hasSkippedWrite |= libraries.lacksFunctions();
         beforeFollowing();
         return journal.end() == offset && !hasSkippedWrite;
     }
@@ -581,56 +580,24 @@ public final class Recovery implements AutoCloseable {
     }
 
     /// Sets how libraries of functions are saved and loaded. They are at the beginning of every snapshot.
-    ///
-    /// @param texts returns the source texts of all libraries
-    /// @param forgetting removes all libraries, before others are loaded
-    /// @param loading adds a library, by its source text
-    /// @param replacing compiles new libraries, and returns a task that replaces all existing ones by them
-    public void libraries(
-            Supplier<List<byte[]>> texts,
-            Runnable forgetting,
-            Consumer<byte[]> loading,
-            Function<List<byte[]>, Runnable> replacing) {
-        libraries = texts;
-        replacingLibraries = replacing;
-        loadingLibrary = loading;
-        forgettingLibraries = forgetting;
+    public void libraries(StoredLibraries stored) {
+        libraries = stored;
+    }
+
+    public StoredLibraries libraries() {
+        return libraries;
     }
 
     private void loadLibrary(byte[] text) throws IOException {
         try {
-            loadingLibrary.accept(text);
+            libraries.restore(text);
         } catch (CommandException e) {
-            if (hasStarted && dispatch.state().is(ServingState.FOLLOWER)) {
-                // Clients may hold the heap that it needs. A full resynchronization brings it back.
-                LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
-                hasSkippedWrite = true;
-            } else if (e == CommandException.NEEDS_TOO_MUCH) {
-                LOG.log(
-                        Level.WARNING,
-                        "The heap has no room to load a library. Its text is kept, but FUNCTION LIST shows it without"
-                                + " functions until you load it again, or restart with more memory");
-            } else {
+            if (!hasStarted || !dispatch.state().is(ServingState.FOLLOWER)) {
                 throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
             }
+            LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
+            hasSkippedWrite = true;
         }
-    }
-
-    /// Removes the libraries of functions before a file is loaded, because the file has its own.
-    private void forgetLibraries() {
-        forgettingLibraries.run();
-    }
-
-    /// Compiles libraries of functions that a leader sent. Nothing changes until the result is run, which is fast.
-    ///
-    /// @throws CommandException if a text is not a library
-    public Runnable replacementOfLibraries(List<byte[]> texts) {
-        return replacingLibraries.apply(texts);
-    }
-
-    /// The source texts of the current libraries of functions.
-    public List<byte[]> libraries() {
-        return libraries.get();
     }
 
     public Keyspace newKeyspace() {

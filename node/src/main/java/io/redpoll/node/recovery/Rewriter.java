@@ -213,8 +213,14 @@ public final class Rewriter implements AutoCloseable {
 
     private void begin(SnapshotEncoder content, Rewrite begun) {
         switch (content) {
-            case RdbSnapshotEncoder rdb -> rdb.begin(redisVersion, clock.nowMs(), begun, "", recovery.libraries());
-            case RespSnapshotEncoder text -> text.libraries(recovery.libraries());
+            case RdbSnapshotEncoder rdb ->
+                rdb.begin(
+                        redisVersion,
+                        clock.nowMs(),
+                        begun,
+                        "",
+                        recovery.libraries().texts());
+            case RespSnapshotEncoder text -> text.libraries(recovery.libraries().texts());
         }
     }
 

@@ -120,7 +120,7 @@ final class DataReplacement {
 
     private Runnable replacementOf(List<byte[]> libraries) {
         try {
-            return data.recovery().replacementOfLibraries(libraries);
+            return data.recovery().libraries().replacement(libraries);
         } catch (CommandException e) {
             throw new IllegalStateException("a library of functions cannot be loaded: " + e.getMessage(), e);
         }

@@ -44,7 +44,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
         long beganNs = data.time().nowNs();
         var snapshot = data.cuts().cut(text, () -> {
             feed.markSnapshot();
-            text.libraries(data.recovery().libraries());
+            text.libraries(data.recovery().libraries().texts());
         });
         var access = data.keyspace().access();
         try {

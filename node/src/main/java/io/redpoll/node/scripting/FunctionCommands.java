@@ -230,7 +230,7 @@ public final class FunctionCommands implements Family {
             mayReplace = true;
         }
         call.expect(Long.MAX_VALUE); // a library's text is a program, and may take long
-        var library = load(call.at(call.count() - 1).toBytes(textBytesMax(call)), call.isFromServer());
+        var library = load(call, call.at(call.count() - 1));
         // It is not charged while the command waits for locks.
         Functions.requireRoom(Functions.heapBytes(library), heapBytesMax(call));
         boolean replaces = mayReplace;
@@ -260,42 +260,14 @@ public final class FunctionCommands implements Family {
         call.reply().bulk(library.name());
     }
 
-    /// Loads a library from a file or another node, and replaces one with the same name.
-    ///
-    /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH] if the heap has no
-    ///     room to run it. Its text is then kept, without functions
-    public void restore(byte[] text) {
-        try {
-            functions.add(load(text, true), true);
-        } catch (CommandException e) {
-            if (e == CommandException.NEEDS_TOO_MUCH) {
-                functions.add(LibraryLoader.textOnly(LuaString.wrap(text)), true);
-            }
-            throw e;
+    private FunctionLibrary load(Call call, Slice source) {
+        var text = LuaString.wrap(source.toBytes(textBytesMax(call)));
+        if (call.data().isLoading()) {
+            return LibraryLoader.loadOrKeepText(text, scripts.engine());
         }
-    }
-
-    /// Compiles libraries that will replace all others.
-    ///
-    /// @return a task that replaces them
-    /// @throws CommandException if a text is not a library, or they are too large
-    public Runnable replacement(List<byte[]> texts) {
-        var libraries = new ArrayList<FunctionLibrary>();
-        long heapBytes = 0;
-        for (var text : texts) {
-            libraries.add(load(text, true));
-            heapBytes += Functions.heapBytes(libraries.getLast());
-            Functions.requireRoom(heapBytes, Functions.ACCEPTED_HEAP_BYTES_MAX);
-        }
-        Functions.requireDistinct(libraries);
-        return () -> functions.replaceAll(libraries);
-    }
-
-    /// @param wasAccepted whether a master has accepted the library before. Then there is no time limit, because a
-    ///     busy machine must not make a node refuse its files or its master's data
-    private FunctionLibrary load(byte[] text, boolean wasAccepted) {
-        return LibraryLoader.load(
-                LuaString.wrap(text), scripts.engine(), memoryMax.getAsLong(), wasAccepted ? null : timer);
+        return call.isFromServer()
+                ? LibraryLoader.loadAccepted(text, scripts.engine())
+                : LibraryLoader.load(text, scripts.engine(), memoryMax.getAsLong(), timer);
     }
 
     final Command functionDelete = writes("function|delete library-name", NOSCRIPT)
@@ -365,7 +337,7 @@ public final class FunctionCommands implements Family {
         var libraries = new ArrayList<FunctionLibrary>();
         long[] heapBytes = {0};
         parser.read(call.at(2), textBytesMax(call), text -> {
-            var library = load(text.toBytes(textBytesMax(call)), call.isFromServer());
+            var library = load(call, text);
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
             Functions.requireRoom(heapBytes[0], heapBytesMax(call));

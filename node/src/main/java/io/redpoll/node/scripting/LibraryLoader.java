@@ -20,12 +20,15 @@ import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.logging.Logger;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Creates a library from its source text: runs the text once, with `redis.register_function` as its only access to the
 /// server. Each library has its own loader, used by one thread.
 final class LibraryLoader {
+    private static final Logger LOG = Logger.getLogger(LibraryLoader.class.getName());
+
     /// The time limit for loading a library, as in Redis (functions.c).
     private static final long LOAD_MS_MAX = 500;
 
@@ -51,8 +54,29 @@ final class LibraryLoader {
         this.entryBytesMax = entryBytesMax;
     }
 
-    /// @param timer stops the library's code if loading takes too long; null for a library that a master has
-    ///     accepted, which must load however busy the node is, if the heap can hold it at all
+    /// Loads a library that a master has accepted. It has no time limit, because a busy machine must not make a node
+    /// refuse its files or its master's data.
+    ///
+    /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH] if the heap is full
+    static FunctionLibrary loadAccepted(LuaString text, ScriptEngine engine) {
+        return load(text, engine, ACCEPTED_BYTES_MAX, null);
+    }
+
+    /// Like [#loadAccepted], but if the heap is full, the result has no functions and only keeps the text.
+    static FunctionLibrary loadOrKeepText(LuaString text, ScriptEngine engine) {
+        try {
+            return loadAccepted(text, engine);
+        } catch (CommandException e) {
+            if (e != CommandException.NEEDS_TOO_MUCH) {
+                throw e;
+            }
+            LOG.warning("The heap has no room to load a library. Its text is kept, but FUNCTION LIST shows it without"
+                    + " functions until you load it again, or restart with more memory");
+            return textOnly(text);
+        }
+    }
+
+    /// @param timer stops the library's code if loading takes too long; null only for [#loadAccepted]
     /// @throws CommandException if the text is not a library
     static FunctionLibrary load(
             LuaString text, ScriptEngine engine, long memoryMax, @Nullable ScheduledExecutorService timer) {
@@ -62,12 +86,10 @@ final class LibraryLoader {
         }
         var name = nameIn(text, end);
         var loader = new LibraryLoader(timer == null ? Long.MAX_VALUE : Functions.HEAP_BYTES_MAX);
-        long runBytesMax = timer == null ? ACCEPTED_BYTES_MAX : memoryMax;
-        return loader.load(name, text, text.substring(end, text.length()), engine, runBytesMax, timer);
+        return loader.load(name, text, text.substring(end, text.length()), engine, memoryMax, timer);
     }
 
-    /// A library without functions, which only keeps its text for snapshots.
-    static FunctionLibrary textOnly(LuaString text) {
+    private static FunctionLibrary textOnly(LuaString text) {
         return new FunctionLibrary(
                 nameIn(text, firstLineEnd(text)),
                 text,

@@ -170,15 +170,16 @@ class LimitedReplayTest {
         assertAfterRestart(":1", "FCALL first 0");
     }
 
-    @Test
-    void libraryThatDoesNotFitKeepsItsText() throws IOException {
-        try (var master = new NodeProcess(directory);
+    @ParameterizedTest
+    @ValueSource(strings = {"no", "yes"})
+    void libraryThatDoesNotFitKeepsItsText(String appendonly) throws IOException {
+        try (var master = new NodeProcess(directory, "--appendonly", appendonly, "--appendfsync", "always");
                 var client = new RespClient(master.port)) {
             assertEquals("$large", client.ask(loadCommand("large", needing(45))));
             assertEquals("+OK", client.ask("SAVE"));
         }
 
-        try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory);
+        try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", appendonly);
                 var client = new RespClient(master.port)) {
             assertEquals("-ERR Function not found", client.ask("FCALL large 0"));
             assertTrue(master.log().contains("Its text is kept"), master.log());

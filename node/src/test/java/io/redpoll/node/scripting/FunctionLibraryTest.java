@@ -11,7 +11,7 @@ class FunctionLibraryTest {
     void functionThatWaitsForItsLibraryCanBeKilled() throws InterruptedException {
         var engine = new ScriptEngine(new ScriptGlobals("7.2.4"), new RunningScripts().newSlot());
         var text = LuaString.of("#!lua name=lib\nredis.register_function('f', function() end)");
-        var library = LibraryLoader.load(text, engine, 1 << 20, null);
+        var library = LibraryLoader.loadAccepted(text, engine);
         var endless = engine.functionRun(1 << 20);
         Thread.ofPlatform().start(() -> library.awaitTurn(endless)).join();
         var waiting = engine.functionRun(1 << 20);

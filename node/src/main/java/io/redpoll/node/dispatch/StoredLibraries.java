@@ -1,0 +1,51 @@
+package io.redpoll.node.dispatch;
+
+import io.redpoll.node.command.CommandException;
+import java.util.List;
+
+/// The libraries of functions, as snapshots save and load them: by their source texts.
+public interface StoredLibraries {
+    /// For a node without scripting.
+    StoredLibraries NONE = new StoredLibraries() {
+        @Override
+        public List<byte[]> texts() {
+            return List.of();
+        }
+
+        @Override
+        public void clear() {}
+
+        @Override
+        public void restore(byte[] text) {}
+
+        @Override
+        public boolean lacksFunctions() {
+            return false;
+        }
+
+        @Override
+        public Runnable replacement(List<byte[]> texts) {
+            return () -> {};
+        }
+    };
+
+    /// The texts of all libraries. They must not be changed.
+    List<byte[]> texts();
+
+    void clear();
+
+    /// Adds a library of the node's own files, and replaces one with the same name. If the heap has no room to run it,
+    /// its text is kept without functions, so that the next snapshot has it.
+    ///
+    /// @throws CommandException if the text is not a library
+    void restore(byte[] text);
+
+    /// Whether a library is kept without its functions.
+    boolean lacksFunctions();
+
+    /// Compiles the libraries of a master. Nothing changes until the result is run, which is fast and replaces all
+    /// other libraries.
+    ///
+    /// @throws CommandException if a text is not a library, or they are too large
+    Runnable replacement(List<byte[]> texts);
+}

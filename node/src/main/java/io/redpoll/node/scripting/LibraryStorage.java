@@ -1,0 +1,51 @@
+package io.redpoll.node.scripting;
+
+import io.redpoll.lua.LuaString;
+import io.redpoll.node.dispatch.StoredLibraries;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Connects the [Functions] with snapshots.
+public final class LibraryStorage implements StoredLibraries {
+    private final Scripts scripts;
+    private final Functions functions;
+
+    public LibraryStorage(Scripts scripts, Functions functions) {
+        this.scripts = scripts;
+        this.functions = functions;
+    }
+
+    @Override
+    public List<byte[]> texts() {
+        return functions.texts();
+    }
+
+    @Override
+    public void clear() {
+        functions.clear();
+    }
+
+    @Override
+    public void restore(byte[] text) {
+        functions.add(LibraryLoader.loadOrKeepText(LuaString.wrap(text), scripts.engine()), true);
+    }
+
+    @Override
+    public boolean lacksFunctions() {
+        return functions.libraries().stream()
+                .anyMatch(library -> library.functions().isEmpty());
+    }
+
+    @Override
+    public Runnable replacement(List<byte[]> texts) {
+        var libraries = new ArrayList<FunctionLibrary>();
+        long heapBytes = 0;
+        for (var text : texts) {
+            libraries.add(LibraryLoader.loadAccepted(LuaString.wrap(text), scripts.engine()));
+            heapBytes += Functions.heapBytes(libraries.getLast());
+            Functions.requireRoom(heapBytes, Functions.ACCEPTED_HEAP_BYTES_MAX);
+        }
+        Functions.requireDistinct(libraries);
+        return () -> functions.replaceAll(libraries);
+    }
+}
