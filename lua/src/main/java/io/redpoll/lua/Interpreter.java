@@ -239,6 +239,7 @@ final class Interpreter {
 
     /// Ends a call from compiled code.
     static void finish(Coroutine coroutine, CallFrame frame, int firstResult) {
+        coroutine.run().checkpoint();
         if (coroutine.hasOpenUpvalues()) {
             coroutine.closeUpvalues(frame.base);
         }
@@ -260,6 +261,7 @@ final class Interpreter {
             var stack = coroutine.stack;
             inFunction:
             while (true) {
+                run.checkpoint(); // with long strings, even code without calls and loops can take hours
                 int i = code[pc++];
                 int a = base + (i >>> 6 & 0xff);
                 switch (i & 0x3f) {
@@ -397,7 +399,6 @@ final class Interpreter {
                         int at = pc - 1;
                         pc += offset;
                         if (offset < 0) {
-                            run.checkpoint();
                             var compiled = prototype.compiledAt(pc);
                             if (compiled == null) {
                                 prototype.warm(run, pc, at);
@@ -460,7 +461,6 @@ final class Interpreter {
                         int wanted = (i >>> 14 & 0x1ff) - 1;
                         int outcome = enter(run, coroutine, a, wanted);
                         if (outcome == ENTERED) {
-                            run.checkpoint();
                             break inFunction;
                         }
                         if (outcome == YIELDED) {
@@ -480,7 +480,6 @@ final class Interpreter {
                         int outcome = prepare(run, coroutine, a, ALL_RESULTS);
                         if (outcome == ENTERED) {
                             replaceCaller(coroutine, frame);
-                            run.checkpoint();
                             if (!goesOn(run, coroutine, frame, floor, null)) {
                                 return;
                             }
@@ -518,7 +517,6 @@ final class Interpreter {
                             Double boxed = index;
                             stack[a] = boxed;
                             stack[a + 3] = boxed;
-                            run.checkpoint();
                             var compiled = prototype.compiledAt(pc);
                             if (compiled == null) {
                                 prototype.warm(run, pc, at);

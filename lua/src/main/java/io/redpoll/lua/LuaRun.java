@@ -38,7 +38,7 @@ public final class LuaRun {
     private @Nullable Object attachment;
     private @Nullable Runnable pendingChange;
 
-    /// Whether a checkpoint has anything to do. Written by any thread, read at every backward jump and call.
+    /// Whether a checkpoint has anything to do. Written by any thread, read at every checkpoint.
     private volatile boolean needsAttention;
     private volatile boolean isStopped;
     private final AtomicReference<@Nullable Runnable> interruption = new AtomicReference<>();

@@ -11,8 +11,10 @@ public final class LuaString implements Comparable<LuaString> {
     public static final LuaString EMPTY = new LuaString(new byte[0]);
 
     private final byte[] bytes;
-    /// The cached hash; 0 if it was not computed yet. A hash that really is 0 is computed again each time.
+    /// The cached hash; 0 if it was not computed yet, unless [#isHashZero].
     private int hash;
+
+    private boolean isHashZero;
 
     /// The traversal that last counted this string. See [LiveMemory]. Runs that share the string may each count it.
     int visit;
@@ -67,12 +69,13 @@ public final class LuaString implements Comparable<LuaString> {
     @Override
     public int hashCode() {
         int value = hash;
-        if (value == 0) {
+        if (value == 0 && !isHashZero) {
             value = bytes.length;
             for (int i = bytes.length - 1; i >= 0; i--) {
                 value ^= (value << 5) + (value >>> 2) + (bytes[i] & 0xff);
             }
             hash = value;
+            isHashZero = value == 0;
         }
         return value;
     }

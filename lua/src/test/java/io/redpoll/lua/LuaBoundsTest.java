@@ -52,6 +52,18 @@ final class LuaBoundsTest {
         Stopping.assertStopped(run, source);
     }
 
+    /// A short function is compiled on the way down, and a long one is not.
+    @ParameterizedTest
+    @Timeout(20)
+    @ValueSource(ints = {30, 10_000})
+    void returnFromADeepRecursionIsStopped(int comparisons) throws InterruptedException {
+        var function = "local function f(d, s, t) if d > 0 then f(d - 1, s, t) end "
+                + "if s == t then end ".repeat(comparisons) + "end";
+        var calls = " for i = 1, 100 do f(100, 1, 1) end local k = ('x'):rep(2000) f(16000, k:rep(4000), k:rep(4000))";
+
+        Stopping.assertStopped(Scripts.run(), function + (comparisons < 100 ? calls : calls.replace("100 do", "0 do")));
+    }
+
     @ParameterizedTest
     @Timeout(60)
     @ValueSource(

@@ -167,7 +167,6 @@ final class LibraryLoader {
         var end = timer == null ? null : timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
         try {
             run.call(run.load(code));
-            run.checkpoint(); // code without loops and calls has none, but can take minutes at each restart
         } catch (LuaError error) {
             if (accepted.hasRefused()) {
                 throw CommandException.NEEDS_TOO_MUCH;
