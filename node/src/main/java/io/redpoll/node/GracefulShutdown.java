@@ -10,7 +10,10 @@ import io.redpoll.node.replication.ShutdownFailover;
 import io.redpoll.node.server.Shutdown;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -24,6 +27,9 @@ final class GracefulShutdown implements Shutdown {
     private static final Logger LOG = Logger.getLogger(GracefulShutdown.class.getName());
 
     private static final long HELD_BACK_SECONDS = 1;
+
+    /// Docker kills a process after 10 s.
+    private static final long CLOSE_SECONDS_MAX = 7;
 
     private final ServingState state;
     private final ShutdownRewrite firstRewrite;
@@ -114,8 +120,24 @@ final class GracefulShutdown implements Shutdown {
             }
         }
         onEnd.run();
-        node.close();
+        closeNode();
         exit();
+    }
+
+    /// Most commands cannot be stopped, and some take hours. The threads that wait for their locks would not end
+    /// either.
+    private void closeNode() {
+        var closed = CompletableFuture.runAsync(
+                node::close, Thread.ofPlatform().name("closing").daemon()::start);
+        try {
+            closed.get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+        } catch (TimeoutException | ExecutionException | InterruptedException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "Not all threads have ended. Closing the append-only file without them",
+                    e.getCause());
+            node.closeAppendOnlyFile();
+        }
     }
 
     private static void exit() {

@@ -121,6 +121,7 @@ import io.redpoll.proto.process.Cores;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.time.MonotonicClock;
+import java.io.Closeable;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -627,8 +628,21 @@ public final class Node implements AutoCloseable {
         tls.close();
         timer.shutdownNow();
         accounts.close();
-        try (stateDirectory) {
-            persistence.close();
+        closeFiles(() -> {
+            try (stateDirectory) {
+                persistence.close();
+            }
+        });
+    }
+
+    /// Completes the file, even if [#close()] is still waiting for other threads.
+    void closeAppendOnlyFile() {
+        closeFiles(persistence.recovery()::close);
+    }
+
+    private static void closeFiles(Closeable files) {
+        try {
+            files.close();
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "Closing the append-only file failed: it may lack the last writes", e);
         }

@@ -125,6 +125,27 @@ class MainTest {
     }
 
     @Test
+    void shutdownDoesNotWaitForACommandThatCannotBeStopped() throws IOException {
+        try (var node = new NodeProcess(directory, "--appendonly", "yes", "--save", "");
+                var slow = new RespClient(node.port);
+                var peer = new RespClient(node.port)) {
+            assertEquals(":20000001", peer.ask("SETRANGE {a} 20000000 x"));
+            slow.send("BITOP XOR {a}b" + " {a}".repeat(15_000));
+            Await.until("a worker runs it", () -> peer.ask("CLIENT LIST").contains("cmd=bitop"));
+
+            node.signal("TERM");
+
+            assertTrue(node.awaitEnd(30_000), node.log());
+            assertTrue(node.log().contains("Not all threads have ended"), node.log());
+            assertEquals(0, node.exitCode());
+        }
+        try (var node = new NodeProcess(directory, "--appendonly", "yes");
+                var peer = new RespClient(node.port)) {
+            Await.until("the data is loaded", () -> peer.ask("STRLEN {a}").equals(":20000001"));
+        }
+    }
+
+    @Test
     void aServerStartsWithoutItsPidFileAndStaysIfItCannotSave() throws IOException {
         try (var node = new NodeProcess(directory, "--pidfile", "/not/there/x.pid", "--save", "100 1");
                 var peer = new RespClient(node.port)) {
