@@ -248,8 +248,15 @@ public final class FunctionCommands implements Family {
         return call.mustRun() ? Functions.ACCEPTED_HEAP_BYTES_MAX : Functions.HEAP_BYTES_MAX;
     }
 
+    private void requireAcceptable(Call call, List<FunctionLibrary> libraries, boolean replacesAll) {
+        functions.requireRoomFor(libraries, replacesAll, heapBytesMax(call));
+        if (!replacesAll && !call.mustRun()) {
+            functions.requireKnownNames(libraries);
+        }
+    }
+
     private void add(Call call, FunctionLibrary library, boolean mayReplace) {
-        functions.requireRoomFor(List.of(library), false, heapBytesMax(call));
+        requireAcceptable(call, List.of(library), false);
         functions.add(library, mayReplace);
         var journal = call.journalAs(4);
         journal.bulk("FUNCTION");
@@ -346,7 +353,7 @@ public final class FunctionCommands implements Family {
     }
 
     private void restore(Call call, List<FunctionLibrary> libraries, boolean flushes, boolean replaces) {
-        functions.requireRoomFor(libraries, flushes, heapBytesMax(call));
+        requireAcceptable(call, libraries, flushes);
         if (flushes) {
             functions.replaceAll(libraries);
         } else {

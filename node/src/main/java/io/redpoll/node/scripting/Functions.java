@@ -42,6 +42,23 @@ public final class Functions {
         requireRoom(heapBytes(after.values()), bytesMax);
     }
 
+    /// Checks that a client's libraries cannot take the name of a function that a later start finds in a kept text.
+    ///
+    /// @throws CommandException if a library is kept without its functions, unless no added text is new
+    void requireKnownNames(List<FunctionLibrary> added) {
+        var present = loaded.libraries;
+        var unknown = new HashMap<>(present);
+        unknown.values().removeIf(library -> !library.functions().isEmpty());
+        added.forEach(library -> unknown.remove(library.name()));
+        boolean hasNewText = added.stream()
+                .anyMatch(library -> !present.containsKey(library.name())
+                        || !present.get(library.name()).code().equals(library.code()));
+        if (hasNewText && !unknown.isEmpty()) {
+            throw CommandException.error("library " + Collections.min(unknown.keySet())
+                    + " had no room at the start: load it again, or use FUNCTION DELETE");
+        }
+    }
+
     /// @param heapBytes the heap memory that the libraries would use
     static void requireRoom(long heapBytes, long bytesMax) {
         if (heapBytes > bytesMax) {
