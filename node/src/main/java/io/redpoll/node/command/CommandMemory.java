@@ -85,6 +85,20 @@ public final class CommandMemory {
         }
     }
 
+    /// Enlarges the command's reservation to this size, for a command that can end early. Never waits.
+    ///
+    /// @return false if the process has no room
+    public boolean tryReserveInTotal(long bytes) {
+        long more = bytes - reservedBytes;
+        if (more <= UNRESERVED_BYTES_MAX || call.mustRun()) {
+            return true;
+        }
+        boolean fits = MemoryCeiling.PROCESS.tryReserve(more);
+        reservedBytes += fits ? more : 0;
+        isInUse = true;
+        return fits;
+    }
+
     /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
     public void awaitRoom(long bytes) {
         LargeResults.OF_PROCESS.awaitRoom(bytes);
@@ -102,9 +116,7 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if it has none
     public void require(long bytes) {
-        var ceiling = MemoryCeiling.PROCESS;
-        long room = bytes > UNRESERVED_BYTES_MAX ? ceiling.unreservedBytes() + reservedBytes : ceiling.roomBytes();
-        if (bytes > room && !call.mustRun()) {
+        if (bytes > MemoryCeiling.PROCESS.unreservedBytes() + reservedBytes && !call.mustRun()) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }

@@ -256,13 +256,11 @@ final class CommandJournaller {
     /// @return position of its end; 0 if nothing was changed
     long endGroup() {
         grouping = false;
-        promise(0);
-        if (groupCount == 0) {
-            return 0;
+        promise(0); // during the copy, the reservation keeps other clients from its room
+        try (groupRoom) {
+            long position = groupCount == 0 ? 0 : append(groupDb, groupSlot, groupCount, group.address(), group.size());
+            group.clear();
+            return position;
         }
-        long position = append(groupDb, groupSlot, groupCount, group.address(), group.size());
-        group.clear();
-        groupRoom.close();
-        return position;
     }
 }

@@ -4,8 +4,9 @@ import io.redpoll.node.memory.ShortageTimer;
 import io.redpoll.node.store.EvictionLimit;
 import io.redpoll.proto.process.MemoryCeiling;
 
-/// Makes writes wait while the process is near its [MemoryCeiling]. That is usually over soon, when memory has been
-/// defragmented or a client was closed. If it is not, they are refused. Each dispatcher has one instance.
+/// Makes writes wait while the process is near its [MemoryCeiling], or the rest is reserved. That is usually over soon,
+/// when memory has been defragmented, a client was closed, or a command has ended. If it is not, they are refused. Each
+/// dispatcher has one instance.
 final class MemoryBackPressure {
     private static final long WAIT_MS_MAX = 5_000;
 
@@ -30,7 +31,9 @@ final class MemoryBackPressure {
             isShort = false;
         } else {
             evictionLimit.followCeiling(nowMs);
-            isShort = MemoryCeiling.PROCESS.isNear() || evictionLimit.isFarExceeded();
+            isShort = MemoryCeiling.PROCESS.isNear()
+                    || MemoryCeiling.PROCESS.unreservedBytes() < 0
+                    || evictionLimit.isFarExceeded();
         }
         shortMs = shortage.update(isShort, nowMs);
     }

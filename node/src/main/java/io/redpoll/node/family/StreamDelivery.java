@@ -10,7 +10,6 @@ import io.redpoll.node.store.StreamGroup;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
 import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +25,6 @@ final class StreamDelivery {
 
     /// About the memory of a pending entry and its records, without names.
     private static final int ENTRY_BYTES = 400;
-
-    private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
     /// The limit for one command, even without a ceiling, so that its record fits into a buffer.
     private static final long BYTES_MAX = 1L << 30;
@@ -98,9 +95,8 @@ final class StreamDelivery {
     private boolean lacksRoom(int entries) {
         long bytes = earlierBytes + entries * bytesPerClaim();
         return entries > 0
-                && bytes > UNCHECKED_BYTES_MAX
-                && bytes > Math.min(BYTES_MAX, MemoryCeiling.PROCESS.unreservedBytes())
-                && !call.isFromServer();
+                && !call.isFromServer()
+                && (bytes > BYTES_MAX || !call.memory().tryReserveInTotal(bytes));
     }
 
     /// The consumer, created if necessary.

@@ -10,6 +10,7 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,6 +57,31 @@ class LimitedDataTest {
     void writeThatNeedsTooMuchGetsAnError(String script) throws IOException {
         var reply = eval(client, script);
         assertTrue(reply.startsWith("-OOM"), reply);
+    }
+
+    @Test
+    void parallelReadsOfGroupsShareTheRoomForTheirRecords() throws IOException {
+        client.ask("CONFIG SET appendonly yes");
+        var group = "g".repeat(10_000);
+        var readers = new ArrayList<RespClient>();
+        for (int i = 0; i < 4; i++) {
+            eval(client, "for i = 1, 20000 do r('XADD', " + i + ", i, 'f', 'v') end");
+            client.ask("XGROUP CREATE " + i + " " + group + " 0");
+            for (int read = 0; read < 20; read++) {
+                client.ask("XREADGROUP GROUP " + group + " c COUNT 1000 STREAMS " + i + " >");
+            }
+            readers.add(new RespClient(node.port));
+        }
+
+        for (int i = 0; i < readers.size(); i++) {
+            readers.get(i).send("XREADGROUP GROUP " + group + " c STREAMS " + i + " 0");
+        }
+
+        for (var reader : readers) {
+            try (reader) {
+                reader.skip();
+            }
+        }
     }
 
     @Test

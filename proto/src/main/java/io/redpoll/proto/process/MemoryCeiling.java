@@ -121,7 +121,7 @@ public final class MemoryCeiling {
     }
 
     /// Counts memory as used that will be filled later, even if it does not fit. Unlike a reservation, this also
-    /// keeps the room from code that allocates in small steps.
+    /// makes the process free other memory.
     ///
     /// @param moreBytes negative just before the memory is filled
     public synchronized void promise(long moreBytes) {
