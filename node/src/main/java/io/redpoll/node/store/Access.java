@@ -5,6 +5,7 @@ import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 
 /// One thread's handle to the keyspace: it holds the thread's memory cache and its reusable views of each data type.
 ///
@@ -14,6 +15,8 @@ public final class Access {
     /// A time at which no key has expired. Used for replay and on replicas, because only the master decides when keys
     /// are deleted.
     public static final long BEFORE_ALL = 0;
+
+    private static final int UNCHECKED_NAME_BYTES_MAX = 1 << 20;
 
     private final Keyspace keyspace;
     private final SlabCache cache;
@@ -356,7 +359,7 @@ public final class Access {
         if (!KeyRecord.isExpired(record, nowMs)) {
             return false;
         }
-        if (reading ? mayReadChangeData() : reaping) {
+        if ((reading ? mayReadChangeData() : reaping) && hasRoomToRemove(record)) {
             remove(record, Removal.EXPIRED);
         }
         return true;
@@ -427,6 +430,17 @@ public final class Access {
             throw WrongTypeException.INSTANCE;
         }
         return record;
+    }
+
+    /// Whether the process has room to journal the removal of a key. Clients cannot create a name that is too long for
+    /// that, but masters and files can.
+    static boolean hasRoomToRemove(long record) {
+        return hasRoomToReport(KeyRecord.keyLength(record));
+    }
+
+    /// Whether the process has room for the record of a removal with names of this length, and for the journal's copy.
+    static boolean hasRoomToReport(long nameBytes) {
+        return nameBytes <= UNCHECKED_NAME_BYTES_MAX || 2 * nameBytes <= MemoryCeiling.PROCESS.unreservedBytes();
     }
 
     /// Reports the removal of the found record, then removes it.

@@ -180,7 +180,9 @@ final class Eviction {
         for (int looked = 0; looked < cells && samples > 0; looked++) {
             long entry = Memory.getLong(Segment.bucketAddress(word, 0) + cell * 8L);
             long record = Segment.record(entry);
-            if (record != 0 && (!policy.onlyVolatile() || KeyRecord.expires(record))) {
+            if (record != 0
+                    && Access.hasRoomToRemove(record)
+                    && (!policy.onlyVolatile() || KeyRecord.expires(record))) {
                 samples--;
                 long score = score(policy, record);
                 if (score > worstScore) {

@@ -24,6 +24,8 @@ import java.util.function.BooleanSupplier;
 ///
 /// A bound may be too early after a key was deleted or persisted; the next call finds nothing and corrects it.
 final class Expiry {
+    private static final long NO_ROOM_RETRY_MS = 1_000;
+
     /// The most fields that one call removes from a slot.
     private static final int FIELDS_MAX = 1000;
 
@@ -121,6 +123,10 @@ final class Expiry {
             long entry = Memory.getLong(at);
             long record = Segment.record(entry);
             if (record == 0) {
+                continue;
+            }
+            if (KeyRecord.isExpired(record, nowMs) && !Access.hasRoomToRemove(record)) {
+                earliest = Math.min(earliest, nowMs + NO_ROOM_RETRY_MS);
                 continue;
             }
             if (keyBytesLeft > 0 && KeyRecord.isExpired(record, nowMs)) {

@@ -3,7 +3,6 @@ package io.redpoll.node.store;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
 
 /// Removes the expired fields of a hash, and the hash itself if no field is left. One object for each [Access]; the
 /// slot is locked.
@@ -15,8 +14,6 @@ final class FieldExpiry implements FieldNames {
 
     /// Each group is journalled with the key. This many bytes of that text count as much work as one field.
     private static final int BYTES_PER_FIELD = 1024;
-
-    private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
     private final Access access;
     private final KeyTable table;
@@ -56,7 +53,7 @@ final class FieldExpiry implements FieldNames {
                 if (count > 0) {
                     long bytes = key.length() + nameBytes;
                     access.building(reportedBytes + 2 * bytes);
-                    if (max != ALL && bytes > UNCHECKED_BYTES_MAX && !MemoryCeiling.PROCESS.hasRoom(2 * bytes)) {
+                    if (max != ALL && !Access.hasRoomToReport(bytes)) {
                         break;
                     }
                     access.removing(key, this, count == members.count());

@@ -183,12 +183,33 @@ class LimitedReplayTest {
                 var client = new RespClient(master.port)) {
             assertEquals("-ERR Function not found", client.ask("FCALL large 0"));
             assertTrue(master.log().contains("Its text is kept"), master.log());
+            var sameFunction = loadCommand("large", "").replace("name=large", "name=other");
+            assertTrue(client.ask(sameFunction).startsWith("-ERR library large had no room"));
             assertEquals("+OK", client.ask("SAVE"));
         }
 
         try (var master = new NodeProcess(directory);
                 var client = new RespClient(master.port)) {
             assertEquals(":1", client.ask("FCALL large 0"));
+        }
+    }
+
+    @Test
+    void expiredKeyStaysIfTheJournalHasNoRoomForItsName() throws IOException {
+        int nameBytes = 50_000_000;
+        Files.writeString(
+                directory.resolve("appendonly.aof"),
+                "*5\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$1\r\nv\r\n$4\r\nPXAT\r\n$1\r\n1\r\n"
+                        .formatted(nameBytes, "k".repeat(nameBytes)));
+
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            assertEquals("$nil", client.ask("RANDOMKEY"));
+            assertEquals("+OK", client.ask("SET other 1 PX 1"));
+            Await.until("the other key has expired", () -> client.info("expired_keys") > 0);
+
+            assertEquals(":1", client.ask("DBSIZE"));
+            assertTrue(master.peakMib() < LIMIT_MIB);
         }
     }
 
