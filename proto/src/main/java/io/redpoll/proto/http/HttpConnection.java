@@ -119,8 +119,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
         }
         var current = exchange;
         if (current != null && part instanceof HttpContent content) {
-            current.addToBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
-            if (content instanceof LastHttpContent) {
+            boolean fits = current.addToBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
+            if (!fits || content instanceof LastHttpContent) {
                 stopReading();
                 stopTimeout();
                 isAnswering = true;

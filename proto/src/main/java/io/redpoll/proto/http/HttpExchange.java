@@ -81,12 +81,14 @@ public final class HttpExchange {
         return body == null ? null : body.toByteArray();
     }
 
-    void addToBody(byte[] bytes, int bytesMax) {
+    /// Returns false if the body is too long.
+    boolean addToBody(byte[] bytes, int bytesMax) {
         if (body != null && bytes.length <= bytesMax - body.size()) {
             body.writeBytes(bytes);
         } else {
             body = null;
         }
+        return body != null;
     }
 
     /// Sets a header of the response.
@@ -129,14 +131,16 @@ public final class HttpExchange {
         return lastWrite != null;
     }
 
-    /// Closes the socket at once, unless the operating system has taken the response. Called by any thread.
+    /// Closes the socket unless the operating system has taken the response. Waits until the event loop has done
+    /// that, so that responses cannot pile up in its queue.
     void abortIfUnsent() {
-        channel.eventLoop().execute(() -> {
+        var aborted = channel.eventLoop().submit(() -> {
             var first = channel.pipeline().firstContext();
             if (first != null && lastWrite != null && !lastWrite.isDone()) {
                 first.close();
             }
         });
+        aborted.awaitUninterruptibly();
     }
 
     void closeWhenSent() {

@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Semaphore;
@@ -30,7 +31,6 @@ public final class HttpPort implements AutoCloseable {
 
     private final Map<String, Consumer<HttpExchange>> paths = new ConcurrentSkipListMap<>();
     private final Semaphore pageRequests = new Semaphore(PAGE_REQUESTS_MAX);
-    private final Object pageLock = new Object();
     private final Queue<HttpExchange> latestPages = new ArrayDeque<>();
     private final HttpListener listener;
 
@@ -75,9 +75,7 @@ public final class HttpPort implements AutoCloseable {
                 answer(exchange, 401, new Page(TEXT, "a user and a password are needed\n"));
             } else if (pageRequests.tryAcquire()) {
                 try {
-                    var page = create(pages, exchange.header("Accept"));
-                    answer(exchange, 200, page);
-                    limitUnreadPages(exchange, page.text().length());
+                    sendPage(exchange, pages);
                 } finally {
                     pageRequests.release();
                 }
@@ -88,17 +86,13 @@ public final class HttpPort implements AutoCloseable {
     }
 
     /// A page stays in the heap until its client has read it, so only the latest ones may wait for that.
-    private synchronized void limitUnreadPages(HttpExchange answered, int pageBytes) {
-        latestPages.add(answered);
-        int countMax = Math.clamp(UNREAD_BYTES_MAX / (pageBytes + 1), 2, PAGE_REQUESTS_MAX);
+    private synchronized void sendPage(HttpExchange exchange, Pages pages) {
+        var page = pages.page(Objects.requireNonNullElse(exchange.header("Accept"), ""));
+        answer(exchange, 200, page);
+        latestPages.add(exchange);
+        int countMax = Math.clamp(UNREAD_BYTES_MAX / (page.text().length() + 1), 2, PAGE_REQUESTS_MAX);
         while (latestPages.size() > countMax) {
             latestPages.remove().abortIfUnsent();
-        }
-    }
-
-    private Page create(Pages pages, @Nullable String accept) {
-        synchronized (pageLock) {
-            return pages.page(accept == null ? "" : accept);
         }
     }
 

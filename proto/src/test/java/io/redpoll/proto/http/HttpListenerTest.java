@@ -90,6 +90,7 @@ class HttpListenerTest {
         var chunked = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n";
         assertEquals(431, status(send(chunked + "0\r\n" + "a:\r\n".repeat(102))));
         assertEquals(413, status(send(chunked + "3\r\ndef\r\n0\r\n\r\n")));
+        assertEquals(413, status(send(chunked + "3\r\ndef\r\n")));
         assertEquals(413, status(send("POST / HTTP/1.1\r\nContent-Length: 6\r\n\r\nabcdef")));
         assertEquals(400, status(send("GET /% HTTP/1.1\r\n\r\n")));
         assertTrue(received(send(chunked + "2\r\nde\r\n0\r\n\r\n")).endsWith("\r\n\r\nabcde"));
