@@ -52,16 +52,18 @@ public final class JdkSslHandler extends SslHandler {
         int start = in.readerIndex();
         watch.hasData = false;
         super.decode(context, in, out);
-        if (isEstablished) {
-            try {
+        try {
+            if (isEstablished) {
                 limit.addRecord(in.readerIndex() - start, watch.hasData);
-            } catch (SSLException refused) {
-                if (engine().getUseClientMode()) {
-                    context.fireExceptionCaught(refused); // the caller reports why its connection has failed
-                }
-                context.close();
-                HandshakeLimit.dropEngine(context.channel());
+            } else if (handshakeFuture().isSuccess()) {
+                PostHandshakeLimit.checkLastOfHandshake(in.readerIndex() - start);
             }
+        } catch (SSLException refused) {
+            if (engine().getUseClientMode()) {
+                context.fireExceptionCaught(refused); // the caller reports why its connection has failed
+            }
+            context.close();
+            HandshakeLimit.dropEngine(context.channel());
         }
     }
 

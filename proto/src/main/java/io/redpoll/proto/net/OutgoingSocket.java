@@ -44,6 +44,7 @@ public final class OutgoingSocket extends Socket {
         try {
             var encrypted = (SSLSocket) context.getSocketFactory().createSocket(this, host, port, true);
             encrypted.startHandshake();
+            PostHandshakeLimit.requireHeap();
             encrypted.setEnabledProtocols(new String[0]); // refuses a renegotiation
             return new Streams(new Decrypted(encrypted.getInputStream()), encrypted.getOutputStream());
         } finally {

@@ -18,6 +18,9 @@ final class PostHandshakeLimit {
     /// earliest (RFC 8446, section 5.5). These have at least 368 MiB, and the request has 27 to 43 bytes.
     static final int TRAFFIC_PER_BYTE = 8 << 20;
 
+    /// More than a record with nothing but a Finished.
+    private static final int FINISHED_BYTES_MAX = 256;
+
     private final int bytesMax;
     private long trafficBytes;
     private long bytesWithoutData;
@@ -44,8 +47,22 @@ final class PostHandshakeLimit {
         if (excessBytes > bytesMax) {
             throw new SSLException("the TLS messages after the handshake exceed " + bytesMax + " bytes");
         }
+        requireHeap();
+    }
+
+    /// Checks the last record of the handshake, because the JDK accepts further messages behind its Finished.
+    ///
+    /// @throws SSLException if the connection must be closed
+    static void checkLastOfHandshake(int bytes) throws SSLException {
+        if (bytes > FINISHED_BYTES_MAX) {
+            requireHeap();
+        }
+    }
+
+    /// Throws if the heap is so full that no further connection may keep such messages.
+    static void requireHeap() throws SSLException {
         if (!OutgoingCharge.hasHeapForHandshake()) {
-            throw new SSLException("no memory for " + bytesWithoutData + " bytes of TLS messages after the handshake");
+            throw new SSLException("no memory for TLS messages after the handshake");
         }
     }
 }
