@@ -55,7 +55,10 @@ final class StreamTrimOptions {
             throw CommandException.NO_TRIMMING;
         }
         if (read.isLimited && !read.isApproximate) {
-            throw CommandException.LIMIT_NOT_APPROXIMATE;
+            if (!call.mustRun()) {
+                throw CommandException.LIMIT_NOT_APPROXIMATE;
+            }
+            read.limit = 0; // Redis makes the threshold exact for its replicas and files, but keeps the LIMIT
         }
         return read;
     }

@@ -104,6 +104,21 @@ class RedisMasterTest {
     }
 
     @Test
+    void streamsAreTrimmedWithALimit() throws IOException {
+        var redis = redis("--stream-node-max-entries", "10");
+        var ours = replicaOf(redis);
+        awaitLink(ours);
+
+        for (int i = 0; i < 100; i++) {
+            redis.ask("XADD s MAXLEN ~ 70 LIMIT 20 * field " + i);
+        }
+        redis.ask("XTRIM s MAXLEN ~ 5 LIMIT 30");
+
+        awaitSame(redis, ours);
+        assertEquals(redis.ask("XRANGE s - +"), ours.ask("XRANGE s - +"));
+    }
+
+    @Test
     void dataArrivesWithoutAFileOnTheMaster() throws IOException {
         var redis = redis("--repl-diskless-sync", "yes");
         AllKinds.fill(redis);
