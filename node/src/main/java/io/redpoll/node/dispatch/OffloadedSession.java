@@ -3,9 +3,11 @@ package io.redpoll.node.dispatch;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.Caller;
+import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Transaction;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -17,6 +19,14 @@ import org.jspecify.annotations.Nullable;
 /// Used by one thread.
 public final class OffloadedSession {
     private static final long RETRY_NS = 1_000_000;
+
+    /// The heap for a parsed argument, while its arrays double.
+    private static final long PARSED_ARGUMENT_BYTES = 3 * (Long.BYTES + Integer.BYTES);
+
+    private static final int UNCHECKED_ARGUMENTS_MAX = 4_096;
+
+    /// Keeps several threads from finding the same room in the heap.
+    private static final Object PARSING = new Object();
 
     private final Dispatcher dispatcher;
     private final Session session;
@@ -78,7 +88,18 @@ public final class OffloadedSession {
     /// Runs the command; returns when it has replied.
     ///
     /// @param request the request in RESP; the caller keeps ownership
-    public Reply run(Client client, ByteBuf request) {
+    /// @throws CommandException if the heap has no room for this many arguments; the command has not run then
+    public Reply run(Client client, ByteBuf request, int arguments) {
+        if (arguments <= UNCHECKED_ARGUMENTS_MAX) {
+            parse(request);
+        } else {
+            synchronized (PARSING) {
+                if (!MeasuredHeap.hasRoom(PARSED_ARGUMENT_BYTES * arguments)) {
+                    throw CommandException.NEEDS_TOO_MUCH;
+                }
+                parse(request);
+            }
+        }
         session.standInFor(client.session(), client.remembersReads());
         session.actFor(client.session());
         session.transaction(client.transaction());
@@ -88,13 +109,6 @@ public final class OffloadedSession {
         session.noTouch(client.isNoTouch());
         session.reply().protocol(client.protocol());
         session.writtenPosition(0);
-        requests.clear();
-        reader.forget();
-        long from = request.memoryAddress() + request.readerIndex();
-        reader.read(from, from + request.readableBytes(), requests, 1);
-        if (requests.count() != 1) {
-            throw new IllegalStateException("a command cannot be read again: " + reader.error());
-        }
         while (dispatcher.run(session, requests) == 0) {
             LockSupport.parkNanos(RETRY_NS); // held back: a hand-over or a pause
             session.wake();
@@ -108,5 +122,15 @@ public final class OffloadedSession {
                 Math.max(0, session.takeDataSeen()),
                 session.db(),
                 session.isReadonly());
+    }
+
+    private void parse(ByteBuf request) {
+        requests.clear();
+        reader.forget();
+        long from = request.memoryAddress() + request.readerIndex();
+        reader.read(from, from + request.readableBytes(), requests, 1);
+        if (requests.count() != 1) {
+            throw new IllegalStateException("a command cannot be read again: " + reader.error());
+        }
     }
 }

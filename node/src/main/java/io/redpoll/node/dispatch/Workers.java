@@ -51,12 +51,13 @@ final class Workers implements AutoCloseable {
     void take(Call call) {
         var session = call.session();
         var client = OffloadedSession.Client.of(session);
+        int arguments = call.count();
         var request = call.takeRequest();
         var control = call.control();
         Runnable atEnd = session.isQueueing() ? () -> control.discard(session) : () -> {};
         var turn = new Turn(session, request.capacity(), atEnd);
         session.await(turn);
-        threads.execute(new Task(call.command(), client, request, turn));
+        threads.execute(new Task(call.command(), client, request, arguments, turn));
         refuseWaiting();
     }
 
@@ -89,13 +90,15 @@ final class Workers implements AutoCloseable {
         private final Command command;
         private final OffloadedSession.Client client;
         private final ByteBuf request;
+        private final int arguments;
         private final Turn turn;
         private final long bytes;
 
-        Task(Command command, OffloadedSession.Client client, ByteBuf request, Turn turn) {
+        Task(Command command, OffloadedSession.Client client, ByteBuf request, int arguments, Turn turn) {
             this.command = command;
             this.client = client;
             this.request = request;
+            this.arguments = arguments;
             this.turn = turn;
             this.bytes = ClientBudget.of(turn.session);
         }
@@ -107,7 +110,9 @@ final class Workers implements AutoCloseable {
             try {
                 var offloaded = standIns.get();
                 turn.offloaded = offloaded;
-                reply = offloaded.run(client, request);
+                reply = offloaded.run(client, request, arguments);
+            } catch (CommandException refused) {
+                turn.failure = refused;
             } catch (RuntimeException | AssertionError e) {
                 LOG.log(Level.SEVERE, "Command " + command + " failed because of a bug in Redpoll", e);
             } finally {
