@@ -1,8 +1,12 @@
 package io.redpoll.node.tls;
 
+import java.io.IOException;
 import java.net.Socket;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.security.spec.PSSParameterSpec;
 import java.util.Arrays;
 import java.util.Collections;
 import javax.net.ssl.SSLEngine;
@@ -18,6 +22,8 @@ final class ChainLimit extends X509ExtendedTrustManager {
 
     /// An authority may have a second certificate that another authority has signed.
     static final int SAME_SUBJECT_MAX = 2;
+
+    private static final String PSS = "RSASSA-PSS";
 
     private final X509ExtendedTrustManager validator;
 
@@ -37,7 +43,31 @@ final class ChainLimit extends X509ExtendedTrustManager {
             throw new CertificateException(
                     "the chain has more than " + SAME_SUBJECT_MAX + " certificates with the same subject");
         }
+        for (var certificate : chain) {
+            requireKnown(certificate.getPublicKey().getAlgorithm());
+            requireKnown(certificate.getSigAlgName());
+            if (certificate.getSigAlgName().equals(PSS) && certificate.getSigAlgParams() != null) {
+                requireKnown(digestOfPss(certificate.getSigAlgParams()));
+            }
+        }
         return chain;
+    }
+
+    /// The JDK names an unknown algorithm by its object identifier, and caches all names without a limit.
+    private static void requireKnown(String algorithm) throws CertificateException {
+        if (algorithm.contains(".")) {
+            throw new CertificateException("a certificate of the chain has an unknown algorithm");
+        }
+    }
+
+    private static String digestOfPss(byte[] encoded) throws CertificateException {
+        try {
+            var parameters = AlgorithmParameters.getInstance(PSS);
+            parameters.init(encoded);
+            return parameters.getParameterSpec(PSSParameterSpec.class).getDigestAlgorithm();
+        } catch (IOException | GeneralSecurityException e) {
+            throw new CertificateException("a certificate of the chain has invalid parameters", e);
+        }
     }
 
     @Override
