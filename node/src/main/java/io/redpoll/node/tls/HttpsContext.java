@@ -9,6 +9,9 @@ import javax.net.ssl.SSLException;
 
 /// TLS for the metrics port, with the certificate that clients of `tls-port` see. It is read once.
 public final class HttpsContext {
+    /// The JDK would keep 20,480.
+    private static final int SESSIONS_MAX = 64;
+
     private HttpsContext() {}
 
     /// Reads the certificate and its key.
@@ -19,6 +22,7 @@ public final class HttpsContext {
             var server = TlsFiles.identity(config);
             var builder = SslContextBuilder.forServer(server.key(), server.chain())
                     .sslProvider(SslProvider.JDK)
+                    .sessionCacheSize(SESSIONS_MAX)
                     .protocols(config.protocols());
             TlsFiles.requireHandshake(
                     builder,

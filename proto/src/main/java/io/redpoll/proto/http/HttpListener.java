@@ -15,6 +15,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.KeyUpdateLimit;
+import io.redpoll.proto.process.MeasuredHeap;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,6 +36,11 @@ import org.jspecify.annotations.Nullable;
 public final class HttpListener implements AutoCloseable {
     /// Enough for two ClientHellos with post-quantum keys. Clients send no certificate here.
     private static final int HANDSHAKE_BYTES_MAX = 6 << 10;
+
+    /// A handshake with one such ClientHello is never refused, because it may be a health check.
+    private static final int UNCHECKED_HANDSHAKE_BYTES_MAX = 2 << 10;
+
+    private static final int HANDSHAKE_HEAP_BYTES_MAX = HandshakeLimit.JDK_HEAP_PER_BYTE * HANDSHAKE_BYTES_MAX;
 
     /// Answers requests.
     public interface Handler {
@@ -108,12 +114,17 @@ public final class HttpListener implements AutoCloseable {
             return;
         }
         if (tls != null) {
-            var limit = new HandshakeLimit(HANDSHAKE_BYTES_MAX, _ -> true);
+            var limit = new HandshakeLimit(HANDSHAKE_BYTES_MAX, HttpListener::hasHeapForHandshake);
             channel.pipeline().addLast(new KeyUpdateLimit(), limit, new JdkSslHandler(tls.newEngine(channel.alloc())));
         }
         var connection = new HttpConnection(channel, limits, handler, threads, connections::remove);
         connections.add(connection);
         connection.start();
+    }
+
+    private static boolean hasHeapForHandshake(int receivedBytes) {
+        return receivedBytes <= UNCHECKED_HANDSHAKE_BYTES_MAX
+                || MeasuredHeap.allowsGrowth(HANDSHAKE_HEAP_BYTES_MAX, HANDSHAKE_HEAP_BYTES_MAX);
     }
 
     /// Closes the oldest waiting connection of the address that has the most of them.
