@@ -37,7 +37,7 @@ public interface StoredLibraries {
     /// Adds a library of the node's own files, and replaces one with the same name. If the heap has no room to run it,
     /// its text is kept without functions, so that the next snapshot has it.
     ///
-    /// @throws CommandException if the text is not a library
+    /// @throws CommandException if the text is not a library, or not even the text fits
     void restore(byte[] text);
 
     /// Whether a library is kept without its functions.

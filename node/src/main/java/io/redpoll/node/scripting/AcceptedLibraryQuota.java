@@ -43,6 +43,18 @@ final class AcceptedLibraryQuota implements MemoryQuota {
         }
     }
 
+    /// Checks that the heap has room for a copy of a text.
+    ///
+    /// @throws CommandException if it is full
+    static void requireRoom(int bytes) {
+        var quota = new AcceptedLibraryQuota();
+        boolean fits = quota.tryResize(bytes, bytes);
+        quota.end();
+        if (!fits) {
+            throw CommandException.NEEDS_TOO_MUCH;
+        }
+    }
+
     @Override
     public boolean tryResize(long bytes, long newBytes) {
         long growth = bytes - account.usedBytes();

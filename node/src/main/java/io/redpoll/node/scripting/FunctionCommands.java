@@ -243,13 +243,13 @@ public final class FunctionCommands implements Family {
 
     private static long heapBytesMax(Call call) {
         if (call.data().isLoading()) {
-            return Long.MAX_VALUE; // the next rewrite would lose a skipped library
+            return Functions.STORED_HEAP_BYTES_MAX;
         }
         return call.mustRun() ? Functions.ACCEPTED_HEAP_BYTES_MAX : Functions.HEAP_BYTES_MAX;
     }
 
     private void requireAcceptable(Call call, List<FunctionLibrary> libraries, boolean replacesAll) {
-        functions.requireRoomFor(libraries, replacesAll, heapBytesMax(call));
+        Functions.requireRoom(functions.heapBytesWith(libraries, replacesAll), heapBytesMax(call));
         if (!replacesAll && !call.mustRun()) {
             functions.requireKnownNames(libraries);
         }
@@ -268,9 +268,12 @@ public final class FunctionCommands implements Family {
     }
 
     private FunctionLibrary load(Call call, Slice source) {
+        if (call.isFromServer()) {
+            AcceptedLibraryQuota.requireRoom(Math.min(source.length(), ACCEPTED_TEXT_BYTES_MAX));
+        }
         var text = LuaString.wrap(source.toBytes(textBytesMax(call)));
         if (call.data().isLoading()) {
-            return LibraryLoader.loadOrKeepText(text, scripts.engine());
+            return LibraryLoader.loadOrKeepText(text, scripts.engine(), functions);
         }
         return call.isFromServer()
                 ? LibraryLoader.loadAccepted(text, scripts.engine())

@@ -25,6 +25,11 @@ public final class Functions {
     /// Like [#HEAP_BYTES_MAX], with those from a master, whose commands need the rest.
     static final long ACCEPTED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
 
+    /// Like [#HEAP_BYTES_MAX], while files are loaded: up to the first limit with functions, and then only as texts.
+    static final long STORED_FUNCTIONS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 2;
+
+    static final long STORED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 3 * 2;
+
     /// How much calls may add to all libraries together, even if those from a master or a file exceed the limit.
     private static final long GROWTH_BYTES_MIN = HEAP_BYTES_MAX / 8;
 
@@ -34,12 +39,13 @@ public final class Functions {
     private final HeapAccount heap = HeapBudget.FUNCTIONS.open();
     private volatile Loaded loaded = new Loaded(Map.of(), Map.of());
 
+    /// The heap memory of all libraries after some have been added.
+    ///
     /// @param replacesAll whether all present libraries will be removed; otherwise only those with the same names
-    /// @throws CommandException if the libraries would then take more
-    void requireRoomFor(List<FunctionLibrary> added, boolean replacesAll, long bytesMax) {
+    long heapBytesWith(List<FunctionLibrary> added, boolean replacesAll) {
         var after = new HashMap<>(replacesAll ? Map.of() : loaded.libraries);
         added.forEach(library -> after.put(library.name(), library));
-        requireRoom(heapBytes(after.values()), bytesMax);
+        return heapBytes(after.values());
     }
 
     /// Checks that a client's libraries cannot take the name of a function that a later start finds in a kept text.

@@ -59,21 +59,25 @@ final class LibraryLoader {
     ///
     /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH] if the heap is full
     static FunctionLibrary loadAccepted(LuaString text, ScriptEngine engine) {
+        AcceptedLibraryQuota.requireRoom(text.length());
         return load(text, engine, ACCEPTED_BYTES_MAX, null);
     }
 
     /// Like [#loadAccepted], but if the heap is full, the result has no functions and only keeps the text.
-    static FunctionLibrary loadOrKeepText(LuaString text, ScriptEngine engine) {
+    static FunctionLibrary loadOrKeepText(LuaString text, ScriptEngine engine, Functions present) {
         try {
-            return loadAccepted(text, engine);
+            var library = loadAccepted(text, engine);
+            if (present.heapBytesWith(List.of(library), false) <= Functions.STORED_FUNCTIONS_BYTES_MAX) {
+                return library;
+            }
         } catch (CommandException e) {
             if (e != CommandException.NEEDS_TOO_MUCH) {
                 throw e;
             }
-            LOG.warning("The heap has no room to load a library. Its text is kept, but FUNCTION LIST shows it without"
-                    + " functions until you load it again, or restart with more memory");
-            return textOnly(text);
         }
+        LOG.warning("The heap has no room to load a library. Its text is kept, but FUNCTION LIST shows it without"
+                + " functions until you load it again, or restart with more memory");
+        return textOnly(text);
     }
 
     /// @param timer stops the library's code if loading takes too long; null only for [#loadAccepted]
@@ -81,9 +85,6 @@ final class LibraryLoader {
     static FunctionLibrary load(
             LuaString text, ScriptEngine engine, long memoryMax, @Nullable ScheduledExecutorService timer) {
         int end = firstLineEnd(text);
-        if (end > Slice.TEXT_BYTES_MAX) {
-            throw CommandException.error("Invalid library metadata");
-        }
         var name = nameIn(text, end);
         var loader = new LibraryLoader(timer == null ? Long.MAX_VALUE : Functions.HEAP_BYTES_MAX);
         return loader.load(name, text, text.substring(end, text.length()), engine, memoryMax, timer);
@@ -103,6 +104,9 @@ final class LibraryLoader {
         int end = 0;
         while (end < text.length() && text.byteAt(end) != '\n') {
             end++;
+        }
+        if (end > Slice.TEXT_BYTES_MAX) {
+            throw CommandException.error("Invalid library metadata");
         }
         return end;
     }

@@ -27,7 +27,9 @@ public final class LibraryStorage implements StoredLibraries {
 
     @Override
     public void restore(byte[] text) {
-        functions.add(LibraryLoader.loadOrKeepText(LuaString.wrap(text), scripts.engine()), true);
+        var library = LibraryLoader.loadOrKeepText(LuaString.wrap(text), scripts.engine(), functions);
+        Functions.requireRoom(functions.heapBytesWith(List.of(library), false), Functions.STORED_HEAP_BYTES_MAX);
+        functions.add(library, true);
     }
 
     @Override

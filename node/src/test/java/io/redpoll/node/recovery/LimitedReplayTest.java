@@ -226,6 +226,19 @@ class LimitedReplayTest {
         assertAfterRestart(":1", "FCALL f18 0");
     }
 
+    @Test
+    void librariesOfAFileLeaveRoomInTheHeap() throws IOException {
+        var file = new StringBuilder();
+        for (int i = 0; i < 70; i++) {
+            var text = "#!lua name=f%d\n--%s\nredis.register_function('f%1$d', function() return 1 end)"
+                    .formatted(i, "x".repeat(i < 69 ? 900_000 : 5_000_000));
+            file.append("*3\r\n$8\r\nFUNCTION\r\n$4\r\nLOAD\r\n$%d\r\n%s\r\n".formatted(text.length(), text));
+        }
+        Files.writeString(directory.resolve("appendonly.aof"), file);
+
+        assertAfterRestart(":1", "FCALL f0 0");
+    }
+
     private static String loadCommand(String name, String code) {
         return "FUNCTION LOAD \"#!lua name=%s\\n%s\\nredis.register_function('%1$s', function() return 1 end)\""
                 .formatted(name, code);
