@@ -309,10 +309,10 @@ public final class HashExpiryCommands implements Family {
             throw CommandException.NEGATIVE_EXPIRE;
         }
         long at = ExpiryParser.absolute(call, amount, seconds, relative);
-        if (at > Hashes.EXPIRY_MAX_MS) {
+        if (at > Hashes.EXPIRY_MAX_MS && !call.mustRun()) {
             throw CommandException.invalidExpire(call.command().name);
         }
-        return at;
+        return Math.min(at, Hashes.EXPIRY_MAX_MS); // Valkey allows later times than Redis
     }
 
     /// The fields that a call changed, as they are journalled.

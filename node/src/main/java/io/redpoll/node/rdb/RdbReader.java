@@ -303,11 +303,12 @@ public final class RdbReader implements AutoCloseable {
         }
     }
 
+    /// The expiry time of a field. Valkey allows later ones than Redis.
     private static long time(long ms) throws RdbException {
-        if ((ms <= 0 && ms != Strings.NO_EXPIRY) || ms > Hashes.EXPIRY_MAX_MS) {
+        if (ms <= 0 && ms != Strings.NO_EXPIRY) {
             throw new RdbException("a time is invalid");
         }
-        return ms;
+        return Math.min(ms, Hashes.EXPIRY_MAX_MS);
     }
 
     private boolean intset(Slice numbers, RdbSink sink) throws RdbException {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
+import io.redpoll.node.store.Hashes;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +52,19 @@ class FilesOfOtherServersTest {
             assertData(client);
             assertEquals(TIMES, client.ask("HPEXPIRETIME timed FIELDS 2 a b"));
             assertEquals(TIMES, client.ask("HPEXPIRETIME timed-table FIELDS 2 a b"));
+        }
+    }
+
+    @Test
+    void fieldThatValkeyLetsExpireTooLateGetsTheLatestTime() throws IOException {
+        var file = new StringBuilder();
+        var words = List.of("HSETEX", "h", "PXAT", Long.toString(1L << 62), "FIELDS", "1", "f", "v");
+        words.forEach(word -> file.append("$%d\r\n%s\r\n".formatted(word.length(), word)));
+        Files.writeString(directory.resolve("appendonly.aof"), "*" + words.size() + "\r\n" + file);
+
+        try (var node = start("--appendonly", "yes");
+                var client = new RespClient(node.port())) {
+            assertEquals("[:" + Hashes.EXPIRY_MAX_MS + "]", client.ask("HPEXPIRETIME h FIELDS 1 f"));
         }
     }
 
