@@ -97,6 +97,9 @@ public final class Admission {
                 return refused;
             }
         }
+        if (command.has(Flag.ALLOW_BUSY) && state.is(ServingState.LONG_COMMAND)) {
+            return null; // a load or the link to the master may wait for the script that this command kills
+        }
         var transaction = command.name.equals("exec") ? session.transaction() : null;
         boolean needsFreshData = !command.has(Flag.STALE) || (transaction != null && transaction.needsFreshData());
         if (state.is(ServingState.STALE) && needsFreshData) {

@@ -8,6 +8,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,6 +45,21 @@ class LongScriptTest {
             assertTrue(reply.startsWith("-ERR Script killed by user with SCRIPT KILL... script: "), reply);
             Await.until("free", () -> other.ask("PING").equals("+PONG"));
             assertEquals("-NOTBUSY No scripts in execution right now.", other.ask("SCRIPT KILL"));
+        }
+    }
+
+    @Test
+    void aScriptIsKilledOnAReplicaThatHasLostItsMaster() throws Exception {
+        try (var script = new RespClient(node.port());
+                var other = new RespClient(node.port())) {
+            other.ask("REPLICAOF 127.0.0.1 " + Ports.take());
+            var quick = "EVAL_RO \"while ARGV[1] == 'long' do end return 1\" 1 k ";
+            assertEquals(":1", script.ask(quick + "short"));
+            script.send(quick + "long");
+            Await.until("held", () -> other.ask("GET k").equals(BUSY));
+            assertEquals("+OK", other.ask("CONFIG SET replica-serve-stale-data no"));
+
+            assertEquals("+OK", other.ask("SCRIPT KILL"));
         }
     }
 
