@@ -107,7 +107,7 @@ final class StandaloneRole {
         var coordinator = role.ownCoordinator();
         boolean isFromSnapshot =
                 loaded == null && !data.journal().epochs().starts().isEmpty();
-        if (isFromSnapshot) {
+        if (isFromSnapshot || isOld) {
             epoch = Math.max(epoch, data.journal().epochs().epoch());
         }
         boolean isMemoryLost = strict.isInMemory() && (loaded == null || !loaded.edited());
@@ -131,10 +131,11 @@ final class StandaloneRole {
         return isOld && loaded != null && loaded.found() && !hasAppointedItself();
     }
 
-    /// Whether the append-only file ends before an epoch that this node led: the node was killed between a full
-    /// resynchronization and the end of the first rewrite, so that the file has the data from before.
+    /// Whether the append-only file does not end in the epoch that this node led: the node was killed between a full
+    /// resynchronization and the end of the first rewrite, so that the file has the data from before. Its epoch is
+    /// higher if REPLICAOF has named a master with a lower one.
     private static boolean isOlderThan(long ledEpoch, @Nullable AofLoadResult loaded) {
-        return loaded != null && !loaded.edited() && loaded.lastEpoch() < ledEpoch;
+        return loaded != null && !loaded.edited() && ledEpoch > 0 && loaded.lastEpoch() != ledEpoch;
     }
 
     /// Whether this node began its last epoch without a sentinel, and without FAILOVER on another node.

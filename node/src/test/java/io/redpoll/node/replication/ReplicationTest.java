@@ -423,6 +423,29 @@ class ReplicationTest {
         }
     }
 
+    /// As if it was killed before the first rewrite after a full resynchronization.
+    @Test
+    void aMasterStartsFromAnOldFileWithAHigherEpoch() throws IOException {
+        var master = start("a", portA);
+        var before = start("b", portB, AOF);
+        for (int i = 0; i < 3; i++) {
+            before.call("REPLICAOF 127.0.0.1 " + Ports.take());
+            before.call("REPLICAOF NO ONE");
+        }
+        assertEquals("OK", before.call("SET k old"));
+        nodes.stop(before);
+        saveFile("b");
+        var moved = start("b", portB, AOF);
+        moved.replicaOf(master);
+        moved.awaitSync(master);
+        moved.call("REPLICAOF NO ONE");
+
+        var restarted = restartWithOldFile(moved);
+
+        assertEquals("old", restarted.call("GET k"));
+        assertEquals("OK", restarted.call("SET k new"));
+    }
+
     /// A replica whose data is newer than the saved copy of its append-only file.
     private TestNode replicaWithOldFileSaved(TestNode master) throws IOException {
         var before = start("b", portB, AOF);
