@@ -256,7 +256,8 @@ final class CommandJournaller {
     /// @return position of its end; 0 if nothing was changed
     long endGroup() {
         grouping = false;
-        promise(0); // during the copy, the reservation keeps other clients from its room
+        groupRoom.grow(promisedBytes); // keeps other clients from the room during the copy
+        promise(0);
         try (groupRoom) {
             long position = groupCount == 0 ? 0 : append(groupDb, groupSlot, groupCount, group.address(), group.size());
             group.clear();

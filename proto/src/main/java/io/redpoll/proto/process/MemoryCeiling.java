@@ -120,6 +120,11 @@ public final class MemoryCeiling {
         return fits;
     }
 
+    /// Like [#tryReserve(long)], even if it does not fit.
+    void reserve(long moreBytes) {
+        reservedBytes.addAndGet(moreBytes);
+    }
+
     /// Counts memory as used that will be filled later, even if it does not fit. Unlike a reservation, this also
     /// makes the process free other memory.
     ///

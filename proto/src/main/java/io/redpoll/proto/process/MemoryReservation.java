@@ -32,6 +32,14 @@ public final class MemoryReservation implements AutoCloseable {
         return fits;
     }
 
+    /// Like [#tryGrow(long)], for memory that will be filled even if there is no room.
+    public void grow(long bytes) {
+        if (bytes > reservedBytes) {
+            ceiling.reserve(bytes - reservedBytes);
+            reservedBytes = bytes;
+        }
+    }
+
     /// Releases the last step. The object can be used again.
     @Override
     public void close() {
