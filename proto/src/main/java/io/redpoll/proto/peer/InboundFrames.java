@@ -44,6 +44,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     private final AtomicBoolean isPaused = new AtomicBoolean();
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
     private boolean hasPreface;
+    private boolean chargesUnsent;
     private int framesSinceYield;
     private long queuedHeapBytes;
     private long queuedNativeBytes;
@@ -78,6 +79,10 @@ final class InboundFrames extends ChannelDuplexHandler {
         }
         received.release();
         passFrames(context);
+        if (!chargesUnsent && !context.isRemoved()) {
+            chargesUnsent = true;
+            context.pipeline().addLast(new UnsentFrames(usage)); // gRPC has added its handler by now
+        }
     }
 
     private void passFrames(ChannelHandlerContext context) {
