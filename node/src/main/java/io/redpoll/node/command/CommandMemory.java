@@ -3,6 +3,7 @@ package io.redpoll.node.command;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -35,6 +36,7 @@ public final class CommandMemory {
 
     private final Call call;
     private final HeapAccount heap = HeapBudget.COMMANDS.open();
+    private final MemoryReservation step = new MemoryReservation(MemoryCeiling.PROCESS);
     private long reservedBytes;
     private long resultBytes;
     private boolean isInUse;
@@ -134,7 +136,16 @@ public final class CommandMemory {
                 hasLargeResult = true;
                 LargeResults.OF_PROCESS.begin();
             }
+            step.close();
             require(bytes);
+            reserveStep(bytes);
+        }
+    }
+
+    /// Keeps other commands from finding the same room for a large allocation, until the next one.
+    private void reserveStep(long bytes) {
+        if (!step.tryRenew(bytes)) {
+            throw CommandException.NEEDS_TOO_MUCH;
         }
     }
 
@@ -152,6 +163,7 @@ public final class CommandMemory {
             if (MemoryCeiling.isAboveLimitWith(totalBytes)) {
                 throw CommandException.NEEDS_TOO_MUCH;
             }
+            reserveStep(bytes);
         }
     }
 
@@ -182,6 +194,7 @@ public final class CommandMemory {
             hasLargeResult = false;
             LargeResults.OF_PROCESS.end();
         }
+        step.close();
         resultBytes = 0;
     }
 }
