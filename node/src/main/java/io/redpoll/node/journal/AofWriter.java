@@ -315,6 +315,16 @@ public final class AofWriter implements AutoCloseable {
         reader.wake();
     }
 
+    /// Waits until the file has all records. Nothing may be appended meanwhile.
+    ///
+    /// @return false if the disk has no room for them, so that [#close()] would fail
+    public boolean awaitWritten() {
+        while (journal.file().lag() > 0 && thread.isAlive() && !reader.isLost() && !isWaitingForRoom) {
+            LockSupport.parkNanos(NAP_NS);
+        }
+        return !isWaitingForRoom;
+    }
+
     /// Writes and flushes everything that was appended before the call, and ends the thread.
     ///
     /// @throws IOException if that failed

@@ -365,7 +365,7 @@ public final class Recovery implements AutoCloseable {
     }
 
     private boolean cutTo(long offset, AofWriter writing) throws IOException {
-        requireRoom();
+        requireRoom(writing);
         long lost = journal.end() - offset;
         writing.close();
         @Nullable Path saved;
@@ -401,10 +401,14 @@ public final class Recovery implements AutoCloseable {
     }
 
     /// Called before the writer is closed and started again: on a full disk, either step may stop the process.
-    private void requireRoom() throws IOException {
-        if (dispatch.state().is(ServingState.DISK_FULL)) {
+    private void requireRoom(AofWriter writing) throws IOException {
+        if (!hasRoomToClose(writing)) {
             throw new IOException("No space left on device");
         }
+    }
+
+    private boolean hasRoomToClose(AofWriter writing) {
+        return writing.awaitWritten() && !dispatch.state().is(ServingState.DISK_FULL);
     }
 
     /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger
@@ -519,7 +523,7 @@ public final class Recovery implements AutoCloseable {
         if (writing == null || !writing.isComplete()) {
             return false;
         }
-        requireRoom();
+        requireRoom(writing);
         stopIfItFails(() -> {
             writing.close();
             if (!hasRoomForReplay()) {
@@ -642,10 +646,7 @@ public final class Recovery implements AutoCloseable {
         deferSettings();
         try {
             var writing = writer;
-            if (writing == null
-                    || transitory
-                    || !writing.isComplete()
-                    || dispatch.state().is(ServingState.DISK_FULL)) {
+            if (writing == null || transitory || !writing.isComplete() || !hasRoomToClose(writing)) {
                 writeIsMissing();
                 isDataLost = true;
             } else {
