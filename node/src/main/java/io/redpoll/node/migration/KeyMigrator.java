@@ -2,6 +2,7 @@ package io.redpoll.node.migration;
 
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.CommandException;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.tls.TlsContext;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// Moves keys to other servers, for MIGRATE.
@@ -39,6 +41,12 @@ public final class KeyMigrator implements AutoCloseable {
     private static final long TURN_MS = 5;
     private static final int GROUP_KEYS = 1000;
     private static final int GROUP_BYTES = 16 << 20;
+
+    /// Such a value can always move, so that stalled migrations do not stop all others.
+    private static final int SMALL_PAYLOAD_BYTES_MAX = 64 << 10;
+
+    /// The memory of the values that all migrations are sending.
+    private static final AtomicLong PAYLOAD_BYTES = new AtomicLong();
     private static final byte[] UNWATCH = bytes("UNWATCH");
     private static final byte[] WATCH = bytes("WATCH");
     private static final byte[] PTTL = bytes("PTTL");
@@ -101,6 +109,7 @@ public final class KeyMigrator implements AutoCloseable {
 
         void release() {
             if (payload != null) {
+                PAYLOAD_BYTES.addAndGet(-payload.capacity());
                 payload.release();
                 payload = null;
             }
@@ -248,7 +257,11 @@ public final class KeyMigrator implements AutoCloseable {
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wanted.timeoutMs());
             ask(client, wanted.database(), UNWATCH);
             long bytes = look(client, wanted, progress.items.get(progress.done));
+            if (bytes > SMALL_PAYLOAD_BYTES_MAX && bytes < PAYLOAD_BYTES.get() && !hasRoomForPayloads()) {
+                throw new Refused(CommandException.NEEDS_TOO_MUCH.getMessage());
+            }
             while (bytes < GROUP_BYTES
+                    && hasRoomForPayloads()
                     && MemoryCeiling.PROCESS.hasRoom(bytes)
                     && end < progress.items.size()
                     && end < progress.done + GROUP_KEYS
@@ -330,7 +343,7 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Watches a key, then reads it, so that a later change is noticed when the key is deleted.
     ///
-    /// @return how many bytes the value has
+    /// @return the memory of the value's copy, in bytes
     private static int look(InternalClient client, MigrateOptions wanted, Item item)
             throws Refused, InterruptedException {
         item.release();
@@ -338,7 +351,17 @@ public final class KeyMigrator implements AutoCloseable {
         item.ttlMs = number(ask(client, wanted.database(), PTTL, item.key));
         var value = ask(client, wanted.database(), DUMP, item.key);
         item.payload = isNil(value) ? null : value.take();
-        return item.payload == null ? 0 : item.payload.readableBytes();
+        if (item.payload == null) {
+            return 0;
+        }
+        PAYLOAD_BYTES.addAndGet(item.payload.capacity());
+        return item.payload.capacity();
+    }
+
+    /// Whether the values of all migrations are within their limit. A target that does not read keeps them for long.
+    private static boolean hasRoomForPayloads() {
+        long ceiling = MemoryCeiling.PROCESS.bytes();
+        return ceiling == 0 || PAYLOAD_BYTES.get() <= ceiling / 8;
     }
 
     /// Sends the keys that exist. Copies that were sent before are deleted if the key does not exist any more or if the
