@@ -45,7 +45,7 @@ public final class ClientBudget {
     private static final int SHORT_REPLY_BYTES_MAX = 16 << 10;
 
     /// So far above the ceiling, there is no time to wait until other event loops have closed their clients.
-    private static final int EMERGENCY_BYTES = 4 << 20;
+    static final int EMERGENCY_BYTES = 4 << 20;
 
     /// Memory that a replica may use without being counted, in addition to its output, which has its own
     /// limits. Replicas need little else.

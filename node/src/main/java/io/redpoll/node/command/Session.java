@@ -2,6 +2,8 @@ package io.redpoll.node.command;
 
 import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -37,6 +39,10 @@ public final class Session {
     private BooleanSupplier scriptMayMove = () -> false;
     private final Connection connection;
     private final RespWriter reply;
+
+    /// Keeps other threads from finding the same room for a long string, until the command has copied it.
+    private final MemoryReservation replyRoom = new MemoryReservation(MemoryCeiling.PROCESS);
+
     private final long createdNs;
 
     private int db;
@@ -124,6 +130,7 @@ public final class Session {
     /// @param mark the size of the reply buffer before this command's reply
     /// @return whether the reply was dropped, because it was too long and the command could not be aborted
     public boolean endReply(int mark) {
+        replyRoom.close();
         boolean isLost = isReplyRefused;
         mayEndReply = false;
         isReplyRefused = false;
@@ -195,7 +202,10 @@ public final class Session {
             return mayEndReply || replyStart == NO_COMMAND; // the writer refuses it
         }
         var receiving = ofCaller();
-        boolean takes = receiving.connection.takesReply(bytes);
+        boolean takes = receiving.connection.takesReply(bytes)
+                && (receiving.caller != Caller.CLIENT
+                        || replyStart == NO_COMMAND
+                        || replyRoom.tryRenew(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES));
         outputRefusals += takes ? 0 : 1;
         if (!takes && receiving == this) {
             closing();
