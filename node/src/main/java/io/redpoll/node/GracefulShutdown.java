@@ -41,6 +41,9 @@ final class GracefulShutdown implements Shutdown {
 
     private volatile Runnable onEnd = () -> {};
 
+    /// Whether any request for the shutdown in progress had NOSAVE or FORCE.
+    private volatile boolean mayGiveUpSaving;
+
     /// The callbacks to run if the shutdown in progress fails; empty if no shutdown is in progress.
     private final List<Runnable> refusals = new ArrayList<>();
 
@@ -92,6 +95,7 @@ final class GracefulShutdown implements Shutdown {
 
     private synchronized void start(Saving saving, boolean now, boolean force, Runnable refused) {
         refusals.add(refused);
+        mayGiveUpSaving |= force || saving == Saving.NO;
         if (refusals.size() == 1) {
             // Signal handlers run on daemon threads, and a new thread inherits that. The process would then end with
             // its event loops, maybe before the append-only file is complete.
@@ -109,8 +113,8 @@ final class GracefulShutdown implements Shutdown {
             refuse();
             return;
         }
-        if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesByItself())) {
-            lastWrites.pause(); // a write after the snapshot would be lost
+        boolean saves = saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesByItself());
+        if (saves && pauseWrites()) {
             LOG.log(Level.INFO, "Saving the final RDB snapshot before exiting.");
             if (!saver.saveLast() && !force) {
                 LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
@@ -122,6 +126,23 @@ final class GracefulShutdown implements Shutdown {
         onEnd.run();
         closeNode();
         exit();
+    }
+
+    /// Waits for the commands in progress, because a write after the snapshot would be lost.
+    ///
+    /// @return false if one of them does not end, and the operator accepts a shutdown without a snapshot
+    private boolean pauseWrites() {
+        var paused = lastWrites.pause();
+        while (!paused.thenApply(_ -> true)
+                .completeOnTimeout(false, CLOSE_SECONDS_MAX, TimeUnit.SECONDS)
+                .join()) {
+            if (mayGiveUpSaving) {
+                LOG.log(Level.WARNING, "A command does not end. Exiting without the final RDB snapshot");
+                return false;
+            }
+            LOG.log(Level.WARNING, "The final RDB snapshot waits for a command. SHUTDOWN NOSAVE exits without it");
+        }
+        return true;
     }
 
     /// Most commands cannot be stopped, and some take hours. The threads that wait for their locks would not end
@@ -148,6 +169,7 @@ final class GracefulShutdown implements Shutdown {
     private synchronized void refuse() {
         refusals.forEach(Runnable::run);
         refusals.clear();
+        mayGiveUpSaving = false;
     }
 
     @Override

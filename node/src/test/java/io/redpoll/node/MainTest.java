@@ -146,6 +146,23 @@ class MainTest {
     }
 
     @Test
+    void shutdownNosaveEndsAShutdownThatWaitsForAScript() throws IOException {
+        try (var node = new NodeProcess(directory, "--save", "100 1", "--busy-reply-threshold", "10");
+                var slow = new RespClient(node.port);
+                var peer = new RespClient(node.port)) {
+            slow.send("EVAL \"redis.call('SET', 'k', 1) while true do end\" 0");
+            Await.until("the script runs", () -> peer.ask("GET k").startsWith("-BUSY"));
+            node.signal("TERM");
+            Await.until("the shutdown has begun", () -> node.log().contains("Received SIGTERM"));
+
+            peer.send("SHUTDOWN NOSAVE");
+
+            assertTrue(node.awaitEnd(30_000), node.log());
+            assertEquals(0, node.exitCode());
+        }
+    }
+
+    @Test
     void aServerStartsWithoutItsPidFileAndStaysIfItCannotSave() throws IOException {
         try (var node = new NodeProcess(directory, "--pidfile", "/not/there/x.pid", "--save", "100 1");
                 var peer = new RespClient(node.port)) {

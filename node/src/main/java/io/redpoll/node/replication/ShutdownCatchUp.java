@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.Pauses;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import java.util.logging.Level;
@@ -36,12 +37,15 @@ public final class ShutdownCatchUp {
             return true;
         }
         long deadline = member.data().time().nowNs() + TimeUnit.SECONDS.toNanos(timeoutSeconds.getAsInt());
-        pause();
-        member.feeds().quorum().askForAcknowledgements(member.data().time().nowNs());
+        var paused = pause().thenRun(() -> member.feeds()
+                .quorum()
+                .askForAcknowledgements(member.data().time().nowNs()));
         LOG.log(Level.INFO, "Waiting for replicas before shutting down.");
         waiting = true;
         try {
-            while (!aborted && isAnyLagging() && member.data().time().nowNs() - deadline < 0) {
+            while (!aborted
+                    && (!paused.isDone() || isAnyLagging())
+                    && member.data().time().nowNs() - deadline < 0) {
                 wait(LOOK_MS);
             }
         } finally {
@@ -66,10 +70,13 @@ public final class ShutdownCatchUp {
         return ends;
     }
 
-    /// Pauses writes. When this returns, no write is in progress.
-    public void pause() {
+    /// Pauses writes.
+    ///
+    /// @return completes when no write is in progress; never, if a script does not end
+    public CompletableFuture<Void> pause() {
         pauses.begin(ServingState.ENDING);
-        member.awaitWrites();
+        return CompletableFuture.runAsync(
+                member::awaitWrites, Thread.ofPlatform().name("pausing").daemon()::start);
     }
 
     /// Lets writes continue, because the process does not end after all.
