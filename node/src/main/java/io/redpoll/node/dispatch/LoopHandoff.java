@@ -8,11 +8,11 @@ import io.redpoll.node.command.Session;
 import org.jspecify.annotations.Nullable;
 
 /// Frees an event loop from a slow command that cannot restart on a worker thread: a script that has written, or a
-/// transaction with a connection command. The command keeps its thread, its dispatcher and its locks. A standby
-/// thread runs the loop meanwhile, with a second dispatcher. Each dispatcher has one instance.
+/// transaction that has begun or has a connection command. The command keeps its thread, its dispatcher and its locks.
+/// A standby thread runs the loop meanwhile, with a second dispatcher. Each dispatcher has one instance.
 ///
-/// The standby thread cannot hand the loop off again. It sends all scripts to worker threads, and holds such
-/// transactions back.
+/// The standby thread cannot hand the loop off again. It sends scripts and transactions to worker threads, and holds
+/// slow transactions with a connection command back.
 final class LoopHandoff {
     private final DispatchContext shared;
     private final HeldSlots held;
@@ -37,7 +37,7 @@ final class LoopHandoff {
     boolean prepare(Session session, Command next) {
         var transaction = session.transaction();
         boolean mayHandOff = (transaction != null && transaction.isOpen())
-                ? transaction.needsConnection()
+                ? transaction.needsConnection() || next.name.equals("exec")
                 : next.group() == Group.SCRIPTING;
         if (!mayHandOff) {
             return true;

@@ -10,6 +10,7 @@ import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -135,6 +136,21 @@ class LoopHandoffTest {
         listener.ask("SUBSCRIBE end");
         assertEquals("[[$subscribe, $news, :1], :2]", slow.read());
         assertEquals("[$message, $news, $hello]", slow.read());
+    }
+
+    /// The estimate looks for the list in database 0.
+    @Test
+    void transactionThatIsSlowerThanEstimatedDoesNotKeepTheEventLoop() throws IOException {
+        for (var command : List.of("SELECT 1", "RPUSH l" + " 1".repeat(10_000), "SELECT 0", "MULTI", "SELECT 1")) {
+            slow.ask(command);
+        }
+        slow.ask("SORT_RO l BY nosort GET *" + "x".repeat(60_000));
+
+        slow.send("EXEC");
+
+        Await.until("it runs", () -> !other.ask("CLIENT LIST").contains("cmd=sort_ro"));
+        assertTrue(slow.isSilent(1));
+        slow.skip();
     }
 
     @Test
