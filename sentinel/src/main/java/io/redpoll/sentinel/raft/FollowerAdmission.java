@@ -34,6 +34,11 @@ final class FollowerAdmission {
     /// The heap for an entry until it is applied, without its bytes.
     private static final int UNAPPLIED_ENTRY_BYTES = 384;
 
+    /// Ratis has a map for each term. It keeps the place of a replaced entry as long as any entry of that term exists.
+    private static final int TERM_BYTES = 640;
+
+    private static final int REPLACED_ENTRY_BYTES = 40;
+
     private final RaftServer server;
     private final Supplier<ControlState> state;
     private final EntryRate memberLists;
@@ -45,7 +50,10 @@ final class FollowerAdmission {
     /// By the index of the entry.
     private final NavigableMap<Long, Integer> unappliedBytes = new TreeMap<>();
 
-    /// @param memberLists limits the entries with a list of members
+    /// The term of the last entry that was charged.
+    private long lastTerm;
+
+    /// @param memberLists limits the entries with a list of members, and those that replace others
     FollowerAdmission(RaftServer server, Supplier<ControlState> state, EntryRate memberLists, StateLimits limits) {
         this.server = server;
         this.state = state;
@@ -76,6 +84,11 @@ final class FollowerAdmission {
         }
         var reply = server.appendEntries(request);
         if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
+            int replaced = replacedCount(request.getEntriesList());
+            if (replaced > 0) {
+                memberLists.add(REPLACED_ENTRY_BYTES * replaced);
+                unappliedBytes.tailMap(request.getEntries(0).getIndex()).clear();
+            }
             request.getEntriesList().forEach(this::charge);
         }
         return reply;
@@ -127,11 +140,22 @@ final class FollowerAdmission {
                 .sum();
         return earlierBytes <= limits.heapBytes() / 2
                 && changes.hasRoom()
-                && (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry) || memberLists.hasRoom());
+                && (memberLists.hasRoom()
+                        || (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry)
+                                && replacedCount(entries) == 0));
+    }
+
+    /// At most how many entries these will replace. A leader that only repeats entries of its term replaces none.
+    private int replacedCount(List<LogEntryProto> entries) {
+        return entries.stream().allMatch(entry -> entry.getTerm() == lastTerm)
+                ? 0
+                : unappliedBytes.tailMap(entries.getFirst().getIndex()).size();
     }
 
     private void charge(LogEntryProto entry) {
-        unappliedBytes.put(entry.getIndex(), UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize());
+        int termBytes = entry.getTerm() == lastTerm ? 0 : TERM_BYTES;
+        lastTerm = entry.getTerm();
+        unappliedBytes.put(entry.getIndex(), termBytes + UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize());
         if (entry.hasStateMachineLogEntry()) {
             changes.add(entry.getStateMachineLogEntry().getLogData().size());
         } else if (entry.hasConfigurationEntry()) {
