@@ -70,7 +70,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     private final ServerCall<InputStream, R> call;
     private final boolean isReplication;
     private final ServerCall.Listener<Q> service;
-    /// The size of the large replies that wait in buffers; negative after the call.
+    /// The size of the large or last replies that wait in buffers; negative after the call.
     private final AtomicLong replyBytes = new AtomicLong();
 
     private long requestBytes;
@@ -195,7 +195,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         public void sendMessage(R reply) {
             // The replication service limits its buffers itself.
             int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
-            if (bytes >= LARGE_REPLY_BYTES && replyBytes.getAndAdd(bytes) >= 0) {
+            boolean isReleasedSoon =
+                    bytes >= LARGE_REPLY_BYTES || method.getType().serverSendsOneMessage();
+            if (bytes > PREPAID_BYTES && isReleasedSoon && replyBytes.getAndAdd(bytes) >= 0) {
                 usage.charge(0, bytes);
                 if (usage.isClosed()) {
                     return;
