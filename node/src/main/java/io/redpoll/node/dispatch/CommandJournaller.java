@@ -69,9 +69,7 @@ final class CommandJournaller {
             // A Redis master sends commands whose records can be far longer. If the replica has no room for the copies,
             // it asks for a full resynchronization.
             boolean fits = !call.mustRun() || call.data().tryReplicaRoom(2L * record.size());
-            long position = fits ? append(db, slot, call.recorded(), record.address(), record.size()) : 0;
-            call.clearRecord();
-            return position;
+            return fits ? append(db, slot, call.recorded(), record.address(), record.size()) : 0;
         }
         return address == 0 || call.command().isRenamed()
                 ? recordArguments(call, db, slot)

@@ -131,6 +131,7 @@ final class Execution implements KeyChangeListener {
         try {
             runAndJournal(call, handler, slot, start, length, nowMs);
         } finally {
+            call.clearRecord();
             call.memory().release();
         }
     }
