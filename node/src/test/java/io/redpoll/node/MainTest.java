@@ -130,7 +130,7 @@ class MainTest {
                 var slow = new RespClient(node.port);
                 var peer = new RespClient(node.port)) {
             assertEquals(":20000001", peer.ask("SETRANGE {a} 20000000 x"));
-            slow.send("BITOP XOR {a}b" + " {a}".repeat(15_000));
+            slow.send("BITOP XOR {a}b" + " {a}".repeat(100_000));
             Await.until("a worker runs it", () -> peer.ask("CLIENT LIST").contains("cmd=bitop"));
 
             node.signal("TERM");
