@@ -53,11 +53,23 @@ final class SlotCounts {
         pages.clear();
     }
 
+    /// Swaps all values. Afterwards, each side has only the pages that its new values need.
     void exchange(SlotCounts other) {
+        var own = toArray();
+        replaceBy(other.toArray());
+        other.replaceBy(own);
+    }
+
+    private int[] toArray() {
+        var values = new int[HashSlot.COUNT];
+        Arrays.setAll(values, this::get);
+        return values;
+    }
+
+    private void replaceBy(int[] values) {
+        pages.clear();
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            int count = get(slot);
-            set(slot, other.get(slot));
-            other.set(slot, count);
+            set(slot, values[slot]);
         }
     }
 }

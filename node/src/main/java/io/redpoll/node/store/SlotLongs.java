@@ -60,11 +60,23 @@ final class SlotLongs {
         pages.clear();
     }
 
+    /// Swaps all values. Afterwards, each side has only the pages that its new values need.
     void exchange(SlotLongs other) {
+        var own = toArray();
+        replaceBy(other.toArray());
+        other.replaceBy(own);
+    }
+
+    private long[] toArray() {
+        var values = new long[HashSlot.COUNT];
+        Arrays.setAll(values, this::get);
+        return values;
+    }
+
+    private void replaceBy(long[] values) {
+        pages.clear();
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            long value = get(slot);
-            set(slot, other.get(slot));
-            other.set(slot, value);
+            set(slot, values[slot]);
         }
     }
 }
