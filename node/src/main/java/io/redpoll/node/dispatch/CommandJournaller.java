@@ -69,7 +69,7 @@ final class CommandJournaller {
             // A Redis master sends commands whose records can be far longer. If the replica has no room for the copies,
             // it asks for a full resynchronization.
             boolean fits = !call.mustRun() || call.data().tryReplicaRoom(2L * record.size());
-            return fits ? append(db, slot, call.recorded(), record.address(), record.size()) : 0;
+            return fits ? appendAndClear(db, slot, call.recorded(), record) : 0;
         }
         return address == 0 || call.command().isRenamed()
                 ? recordArguments(call, db, slot)
@@ -86,7 +86,7 @@ final class CommandJournaller {
                 text.bulk(call.at(i));
             }
         }
-        return appendText(db, slot, 1);
+        return appendAndClear(db, slot, 1, text);
     }
 
     /// Records the current state of the keys of a call that has failed half-way: for each a DEL, then the commands that
@@ -133,7 +133,7 @@ final class CommandJournaller {
         text.array(2);
         text.bulk(JournalKeywords.DEL);
         text.bulk(key);
-        appendText(db, key.slot(), 1);
+        appendAndClear(db, key.slot(), 1, text);
     }
 
     /// Records that expired fields of a hash were removed.
@@ -148,7 +148,7 @@ final class CommandJournaller {
         for (int i = 0; i < fields.count(); i++) {
             text.bulk(fields.name(i));
         }
-        appendText(db, key.slot(), 1);
+        appendAndClear(db, key.slot(), 1, text);
     }
 
     /// Records that bytes of a string were overwritten.
@@ -162,12 +162,18 @@ final class CommandJournaller {
         text.bulk(key);
         text.bulk(offset);
         text.bulk(bytes);
-        appendText(db, key.slot(), 1);
+        appendAndClear(db, key.slot(), 1, text);
     }
 
-    private long appendText(int db, int slot, int commands) {
-        long position = append(db, slot, commands, text.address(), text.size());
-        text.clear();
+    /// Frees the source before a group with a SELECT is copied, so that at most two copies exist at a time.
+    private long appendAndClear(int db, int slot, int commands, RespWriter source) {
+        if (!grouping && db > Frame.DB_MAX) {
+            beginGroup();
+            appendAndClear(db, slot, commands, source);
+            return endGroup();
+        }
+        long position = append(db, slot, commands, source.address(), source.size());
+        source.clear();
         return position;
     }
 
