@@ -54,7 +54,8 @@ final class KeyWait implements Waiting {
     /// @param otherSlots the slots of keys that the command needs but does not wait for
     KeyWait(KeyWaits waits, Dispatcher home, Counters counters, Call call, AwaitedKeys awaited, int[] otherSlots) {
         this.heapBytes = KeyWaits.heapBytes(call, awaited);
-        call.session().hold(heapBytes); // first, because it may throw
+        call.memory().reserve(call.command().isWrite ? 0 : call.bytesFrom(0)); // a write has done that already
+        call.session().hold(heapBytes); // before anything changes, because both may throw
         this.waits = waits;
         this.home = home;
         this.counters = counters;

@@ -3,6 +3,7 @@ package io.redpoll.node.dispatch;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Flag;
@@ -16,6 +17,8 @@ import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -42,6 +45,7 @@ final class TransactionDispatcher {
     private final MovingKeys moving;
     private final KeyPositions positions = new KeyPositions();
     private final Requests queued = new Requests();
+    private final MemoryReservation queueRoom = new MemoryReservation(MemoryCeiling.PROCESS);
     private @Nullable Call call;
     private boolean running;
 
@@ -86,7 +90,12 @@ final class TransactionDispatcher {
         } else {
             long start = requests.start(request);
             int length = (int) (requests.end(request) - start);
-            transaction.add(ByteBufAllocator.DEFAULT, start, length, outer.count());
+            try (queueRoom) {
+                if (session.caller() == Caller.CLIENT && !queueRoom.tryRenew(length)) {
+                    throw CommandException.NEEDS_TOO_MUCH;
+                }
+                transaction.add(ByteBufAllocator.DEFAULT, start, length, outer.count());
+            }
         }
         if (command.name.equals("select") && outer.at(1).isLong()) {
             transaction.select(Math.clamp(outer.at(1).toLong(), 0, Integer.MAX_VALUE));
