@@ -47,6 +47,7 @@ final class SentinelProcess implements AutoCloseable {
         try {
             awaitStart();
             close();
+            config.directives().config().forgetFollowers();
             AssignedGroup.release(config.directory(), self);
             synchronized (this) {
                 isReleased = false;

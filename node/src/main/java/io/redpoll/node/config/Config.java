@@ -173,6 +173,11 @@ public final class Config {
         return follower.last;
     }
 
+    /// Removes all listeners of [#follow], so that the parts of a server that has been closed can be collected.
+    public synchronized void forgetFollowers() {
+        followers.clear();
+    }
+
     /// Stores a value that another command has already applied, such as REPLICAOF. No listener is called.
     public synchronized <T> void note(Setting<T> setting, T value) {
         var next = new HashMap<>(values);
