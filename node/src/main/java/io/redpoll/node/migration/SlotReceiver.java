@@ -26,6 +26,7 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -64,6 +65,11 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// The limit for the commands of all calls that have not run yet. One value may be 512 MiB or more.
     private static final long BUFFERED_BYTES_MAX = 2_000L << 20;
 
+    /// How many transfers may arrive at once. Each takes 230 KB of the heap for its dispatcher.
+    private static final int TRANSFERS_MAX =
+            (int) Math.max(16, Runtime.getRuntime().maxMemory() >> 22);
+
+    private final Semaphore transfers = new Semaphore(TRANSFERS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final HeapAccount parsedCommands = HeapBudget.COMMANDS.open();
     private final DispatchContext dispatch;
@@ -190,6 +196,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private long flushes;
 
         private long ownBufferedBytes;
+        private boolean isOver;
 
         Receiving(StreamObserver<SlotsReceived> reply) {
             this.reply = reply;
@@ -212,9 +219,16 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         private void process(SlotData data) {
+            if (isOver) {
+                return; // gRPC delivers messages until it has sent the end of the call
+            }
             if (data.hasMap()) {
                 maps.accept(data.getMap());
                 release();
+                if (!transfers.tryAcquire()) {
+                    refuseIf("the target receives too many transfers at once");
+                    return;
+                }
                 client = new InternalClient(dispatch).withoutExpiry();
                 began = data.getBegan();
                 leadership = dispatch.state().leadership();
@@ -335,6 +349,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private void refuseIf(String reason) {
             if (!reason.isEmpty()) {
+                release(); // first, because gRPC throws if the source has cancelled the call
                 reply.onNext(SlotsReceived.newBuilder().setRefusal(reason).build());
                 end();
             }
@@ -348,6 +363,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         private void end() {
+            isOver = true;
             release();
             reply.onCompleted();
         }
@@ -362,6 +378,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (client != null) {
                 client.close();
                 client = null;
+                transfers.release();
             }
         }
     }
