@@ -105,11 +105,11 @@ final class StandaloneRole {
             epoch = Math.max(epoch, loaded.lastEpoch() + 1);
         }
         var coordinator = role.ownCoordinator();
-        boolean isFromSnapshot =
-                loaded == null && !data.journal().epochs().starts().isEmpty();
-        if (isFromSnapshot || isOld) {
-            epoch = Math.max(epoch, data.journal().epochs().epoch());
-        }
+        // A file with a later epoch is a copy from another node, as after a restore into an empty directory.
+        boolean isFromSnapshot = loaded == null
+                ? !data.journal().epochs().starts().isEmpty()
+                : data.journal().epochs().epoch() > epoch;
+        epoch = Math.max(epoch, data.journal().epochs().epoch());
         boolean isMemoryLost = strict.isInMemory() && (loaded == null || !loaded.edited());
         if (isFromSnapshot || isOld || isMemoryLost) {
             coordinator += EpochTables.FROM_SNAPSHOT;

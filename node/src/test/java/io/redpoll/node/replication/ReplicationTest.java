@@ -427,14 +427,7 @@ class ReplicationTest {
     @Test
     void aMasterStartsFromAnOldFileWithAHigherEpoch() throws IOException {
         var master = start("a", portA);
-        var before = start("b", portB, AOF);
-        for (int i = 0; i < 3; i++) {
-            before.call("REPLICAOF 127.0.0.1 " + Ports.take());
-            before.call("REPLICAOF NO ONE");
-        }
-        assertEquals("OK", before.call("SET k old"));
-        nodes.stop(before);
-        saveFile("b");
+        saveFileAfterFailovers();
         var moved = start("b", portB, AOF);
         moved.replicaOf(master);
         moved.awaitSync(master);
@@ -444,6 +437,31 @@ class ReplicationTest {
 
         assertEquals("old", restarted.call("GET k"));
         assertEquals("OK", restarted.call("SET k new"));
+    }
+
+    @Test
+    void aCopyOfTheFileIsRestoredIntoAnEmptyDirectory() throws IOException {
+        saveFileAfterFailovers();
+        Files.move(
+                directory.resolve("old"),
+                Files.createDirectory(directory.resolve("a")).resolve("appendonlydir"));
+
+        var restored = start("a", portA, AOF);
+
+        assertEquals("OK", restored.call("SET other new"));
+        nodes.stop(restored);
+        assertEquals("[old, new]", start("a", portA, AOF).call("MGET k other"));
+    }
+
+    private void saveFileAfterFailovers() throws IOException {
+        var node = start("b", portB, AOF);
+        for (int i = 0; i < 3; i++) {
+            node.call("REPLICAOF 127.0.0.1 " + Ports.take());
+            node.call("REPLICAOF NO ONE");
+        }
+        assertEquals("OK", node.call("SET k old"));
+        nodes.stop(node);
+        saveFile("b");
     }
 
     /// A replica whose data is newer than the saved copy of its append-only file.
