@@ -1,8 +1,11 @@
 package io.redpoll.node.journal;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -49,6 +52,24 @@ public final class ReservingDisk extends ForwardingDisk {
         awaitDescriptor(() -> {
             super.syncDirectory(directory);
             return directory;
+        });
+    }
+
+    @Override
+    public List<String> list(Path directory) throws IOException {
+        return awaitDescriptor(() -> super.list(directory));
+    }
+
+    @Override
+    public MemorySegment map(Path path, Arena arena) throws IOException {
+        return awaitDescriptor(() -> super.map(path, arena));
+    }
+
+    @Override
+    public void truncate(Path path, long bytes) throws IOException {
+        awaitDescriptor(() -> {
+            super.truncate(path, bytes);
+            return path;
         });
     }
 

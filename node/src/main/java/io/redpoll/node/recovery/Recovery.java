@@ -449,7 +449,8 @@ public final class Recovery implements AutoCloseable {
         try {
             loading.run();
         } catch (IOException | RuntimeException e) {
-            var error = new IOException("Loading the data from the disk failed: the process stops", e);
+            var error =
+                    new IOException("Loading the data from the disk failed: the process stops. " + e.getMessage(), e);
             fatal.accept(error);
             throw error;
         }
