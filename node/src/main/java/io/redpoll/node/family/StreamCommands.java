@@ -291,6 +291,9 @@ public final class StreamCommands implements Family {
         var asked = Deletion.read(call, 2);
         var stream = call.streams();
         boolean exists = stream.claim(call.at(1));
+        if (exists && asked.references != References.KEEP) {
+            StreamTrimOptions.expectLookups(call, asked.ids.length);
+        }
         call.reply().array(asked.ids.length);
         for (var id : asked.ids) {
             call.reply().integer(exists ? delete(stream, id, asked.references) : -1);

@@ -248,6 +248,9 @@ public final class StreamGroupCommands implements Family {
         var asked = StreamCommands.Deletion.read(call, 3);
         var stream = call.streams();
         var group = stream.claim(call.at(1)) ? stream.content().group(call.at(2)) : null;
+        if (group != null) {
+            StreamTrimOptions.expectLookups(call, asked.ids().length);
+        }
         call.reply().array(asked.ids().length);
         boolean isDeleted = false;
         for (var id : asked.ids()) {

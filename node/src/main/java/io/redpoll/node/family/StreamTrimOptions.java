@@ -25,7 +25,8 @@ final class StreamTrimOptions {
     private static final int ENTRIES_COUNTED = 1_000;
     private static final int ENTRIES_CUT_IN_A_STEP = 10;
 
-    /// The cost of looking up one entry in the consumer groups, in the steps of `Call.expect`.
+    /// The cost of looking up one entry in the consumer groups, in the steps of `Call.expect`, besides one step
+    /// for each group.
     private static final int STEPS_TO_FORGET = 5;
 
     private boolean isTrimmed;
@@ -170,14 +171,23 @@ final class StreamTrimOptions {
         var stream = call.streams();
         long length = stream.content().length();
         long cut = byId ? 0 : Math.max(0, length - maxLength);
-        if (byId && length > ENTRIES_COUNTED) {
+        if (byId && (length > ENTRIES_COUNTED || references != References.KEEP)) {
             var entries = stream.entries(StreamId.MIN, minId);
             while (cut < ENTRIES_COUNTED && entries.next()) {
                 cut++;
             }
             cut = cut == ENTRIES_COUNTED ? length : cut;
         }
-        call.expect(references == References.KEEP ? cut / ENTRIES_CUT_IN_A_STEP : STEPS_TO_FORGET * cut);
+        switch (references) {
+            case KEEP -> call.expect(cut / ENTRIES_CUT_IN_A_STEP);
+            case DELETE -> expectLookups(call, cut);
+            case ACKNOWLEDGED -> expectLookups(call, byId ? cut : Long.signum(cut) * length); // it skips what must stay
+        }
+    }
+
+    /// Reports the work of looking up this many entries in each group of the opened stream.
+    static void expectLookups(Call call, long entries) {
+        call.expect(entries * (STEPS_TO_FORGET + (long) call.streams().content().groups()));
     }
 
     /// @param limits the settings from which the default LIMIT of an approximate trim is computed
