@@ -2,6 +2,8 @@ package io.redpoll.node.command;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -155,19 +157,31 @@ public final class Mailbox {
     private void drain(Consumer<ByteBuf> receiver) {
         hasSummary.set(false); // before the summary is taken: what changes from now on needs another
         for (var next = take(); next != null; next = take()) {
-            var chunk = ByteBufAllocator.DEFAULT.directBuffer(next.bytes());
+            var chunk = ByteBufAllocator.DEFAULT.directBuffer(Math.min(next.bytes(), CHUNK_BYTES));
+            boolean fits;
             do {
-                next.writeTo(chunk, session);
-            } while (chunk.readableBytes() <= CHUNK_BYTES && (next = take()) != null);
-            if (!chunk.isReadable()) {
+                fits = tryWrite(next, chunk);
+            } while (fits && chunk.readableBytes() <= CHUNK_BYTES && (next = take()) != null);
+            if (fits && !chunk.isReadable()) {
                 chunk.release();
-            } else if (budget == null || budget.takesReply(session, chunk.readableBytes())) {
+            } else if (budget == null || (fits && budget.takesReply(session, chunk.readableBytes()))) {
                 session.sawMessages();
                 receiver.accept(chunk);
             } else {
                 chunk.release();
                 budget.close(session);
             }
+        }
+    }
+
+    /// Reserves the room for a long message first, because all event loops copy it at the same time.
+    private boolean tryWrite(PushMessage message, ByteBuf chunk) {
+        try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            if (budget != null && !room.tryRenew(message.bytes())) {
+                return false;
+            }
+            message.writeTo(chunk.ensureWritable(message.bytes()), session);
+            return true;
         }
     }
 
