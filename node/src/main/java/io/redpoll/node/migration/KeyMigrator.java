@@ -2,7 +2,6 @@ package io.redpoll.node.migration;
 
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.tls.TlsContext;
@@ -258,7 +257,7 @@ public final class KeyMigrator implements AutoCloseable {
             ask(client, wanted.database(), UNWATCH);
             long bytes = look(client, wanted, progress.items.get(progress.done));
             if (bytes > SMALL_PAYLOAD_BYTES_MAX && bytes < PAYLOAD_BYTES.get() && !hasRoomForPayloads()) {
-                throw new Refused(CommandException.NEEDS_TOO_MUCH.getMessage());
+                throw new Refused("OOM other migrations hold too much memory");
             }
             while (bytes < GROUP_BYTES
                     && hasRoomForPayloads()
