@@ -478,6 +478,7 @@ public final class Follower {
     private void rollBack(Welcome welcome) throws IOException, InterruptedException {
         if (!new Rollback(node, journal, leader).run(welcome.getCommonOffset(), welcome.getFull(), wantsEverything)) {
             wantsEverything = !welcome.getFull();
+            caughtUp = caughtUp && !node.lacksWrite();
         }
     }
 

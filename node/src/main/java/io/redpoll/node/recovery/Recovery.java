@@ -24,6 +24,7 @@ import io.redpoll.node.rdb.RdbLoad;
 import io.redpoll.node.rdb.SavedPosition;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -71,7 +72,6 @@ public final class Recovery implements AutoCloseable {
     /// Whether a record of the journal could not be applied, so that the data lacks a write.
     private volatile boolean lacksWrite;
 
-    /// Whether the data was deleted for a snapshot that then failed.
     private volatile boolean isDataLost;
 
     private volatile long resumableFrom;
@@ -295,10 +295,6 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    private AofLoadResult load(Keyspace into) throws IOException {
-        return load(into, () -> afterReplayedCommand.accept(into));
-    }
-
     private AofLoadResult load(Keyspace into, Runnable afterCommand) throws IOException {
         return into.loadLimit().run(() -> replay(into, afterCommand));
     }
@@ -354,6 +350,7 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return false if there is no complete file, if it cannot be truncated there, or if a write failed in the
     ///     replay. Only a full resynchronization helps then
+    /// @throws IllegalStateException if the file could not be replayed, so that [the data is lost][#isDataLost()]
     public boolean cutTo(long offset) throws IOException {
         deferSettings();
         try {
@@ -367,16 +364,13 @@ public final class Recovery implements AutoCloseable {
     private boolean cutTo(long offset, AofWriter writing) throws IOException {
         requireRoom(writing);
         long lost = journal.end() - offset;
+        boolean lackedFunctions = libraries.lacksFunctions();
         writing.close();
         @Nullable Path saved;
         try {
             saved = new AofRollback(config, disk).cut(offset);
         } catch (IOException uncut) {
-            if (hasRoomForReplay()) {
-                stopIfItFails(this::resume);
-            } else {
-                loadAfterDeletion(this::reload);
-            }
+            reloadForRollback();
             if (uncut instanceof JournalException) {
                 LOG.log(Level.INFO, "Cannot roll back the writes that the new master lacks: {0}", uncut.getMessage());
                 return false;
@@ -389,15 +383,22 @@ public final class Recovery implements AutoCloseable {
                 new Object[] {Long.toString(lost), Long.toString(offset), String.valueOf(saved)});
         undoneBytes.add(lost);
         undoneFile = saved == null ? "" : saved.toString();
+        reloadForRollback();
+        // Clients may have held the heap that a library needs. A full resynchronization brings its functions back.
+        hasSkippedWrite |= libraries.lacksFunctions() && !lackedFunctions;
+        beforeFollowing();
+        return journal.end() == offset && !hasSkippedWrite;
+    }
+
+    private void reloadForRollback() throws IOException {
         if (hasRoomForReplay()) {
             stopIfItFails(this::reload);
         } else {
             loadAfterDeletion(this::reload);
         }
-        // Clients may have held the heap that a library needs. A full resynchronization brings its functions back.
-        hasSkippedWrite |= libraries.lacksFunctions();
-        beforeFollowing();
-        return journal.end() == offset && !hasSkippedWrite;
+        if (isDataLost) {
+            throw new IllegalStateException("the append-only file could not be replayed for a rollback");
+        }
     }
 
     /// Called before the writer is closed and started again: on a full disk, either step may stop the process.
@@ -429,13 +430,34 @@ public final class Recovery implements AutoCloseable {
         return dispatch.keyspace().hasRoomFor(bytes) && ceiling.hasRoom(bytes + bufferBytes);
     }
 
-    /// Replaces all data with that of the append-only file, and continues to append to the file.
+    /// Replaces all data of a replica with that of the append-only file, and continues to append to the file.
+    ///
+    /// The replay competes with clients for memory and file descriptors, so it can fail although the file is valid.
+    /// The data [is lost][#isDataLost()] then. The files stay until a full resynchronization replaces them.
     private void reload() throws IOException {
         var fresh = keyspaces.get();
-        var loaded = load(fresh);
+        AofLoadResult loaded;
+        try {
+            loaded = fresh.loadLimit().runBesideClients(() -> replay(fresh, () -> afterReplayedCommand.accept(fresh)));
+        } catch (IOException | RuntimeException e) {
+            LOG.log(
+                    Level.SEVERE,
+                    "Cannot replay the append-only file: {0}. This replica is empty until a full resynchronization",
+                    ErrorText.of(e));
+            dataIsLost();
+            fresh.close();
+            dispatch.keyspace().deleteAll();
+            writer = AofWriter.startEmpty(journal, config, disk, dispatch.clock(), this::stopWriting);
+            return;
+        }
         dispatch.keyspace().swapWith(fresh, () -> journal.resetTo(loaded.end(), loaded.epochs()));
         fresh.close();
         writer = AofWriter.start(journal, config, disk, dispatch.clock(), loaded, this::stopWriting);
+    }
+
+    private void dataIsLost() {
+        lacksWrite = true;
+        isDataLost = true;
     }
 
     private void stopWriting(IOException error) {
@@ -543,17 +565,6 @@ public final class Recovery implements AutoCloseable {
         return true;
     }
 
-    /// Continues the files on disk, whose content is already in memory.
-    private void resume() throws IOException {
-        var scratch = keyspaces.get();
-        var loaded = load(scratch);
-        scratch.close();
-        if (loaded.end() != journal.end()) {
-            throw new IOException("the append-only file ends at " + loaded.end() + ", the journal at " + journal.end());
-        }
-        writer = AofWriter.start(journal, config, disk, dispatch.clock(), loaded, this::stopWriting);
-    }
-
     /// The thread that writes the file; null if `appendonly` is off and no rewrite is in progress.
     public @Nullable AofWriter writer() {
         return writer;
@@ -569,10 +580,11 @@ public final class Recovery implements AutoCloseable {
         return transitory;
     }
 
-    /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
+    /// Whether a restart would load the present data from the append-only file. Also true if no rewrite can change
+    /// that: if `appendonly` is off, or the data lacks a write.
     boolean isFileComplete() {
         var writing = writer;
-        return writing == null || transitory || writing.isComplete();
+        return writing == null || transitory || lacksWrite || writing.isComplete();
     }
 
     /// The progress of loading the RDB file.
@@ -648,8 +660,7 @@ public final class Recovery implements AutoCloseable {
         try {
             var writing = writer;
             if (writing == null || transitory || !writing.isComplete() || !hasRoomToClose(writing)) {
-                writeIsMissing();
-                isDataLost = true;
+                dataIsLost();
             } else {
                 writing.close();
                 reload();
@@ -659,7 +670,7 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    /// Whether the node is empty because [#restoreDeletedData()] had no file to load.
+    /// Whether a replica is empty because it has deleted its data, and could not load the append-only file again.
     public boolean isDataLost() {
         return isDataLost;
     }

@@ -173,9 +173,16 @@ public final class Rewriter implements AutoCloseable {
     /// when the rewrite has ended.
     public void completeAfterReplacement(Rewrite begun) {
         begin();
-        var content = begun.isRdb() ? newRdb() : recovery.newRespEncoder();
-        var cut = cuts.cut(content, () -> begin(content, begun));
-        background.execute(() -> complete(() -> finish(begun, content, cut)));
+        try {
+            var content = begun.isRdb() ? newRdb() : recovery.newRespEncoder();
+            var cut = cuts.cut(content, () -> begin(content, begun));
+            background.execute(() -> complete(() -> finish(begun, content, cut)));
+        } catch (RuntimeException e) {
+            complete(() -> {
+                begun.abort();
+                throw e;
+            });
+        }
     }
 
     private interface Work {

@@ -77,10 +77,9 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         }
         data.cuts().beginApplying();
         try {
-            boolean isDone = data.recovery().cutTo(position);
-            data.dispatch().touchAll();
-            return isDone;
+            return data.recovery().cutTo(position);
         } finally {
+            data.dispatch().touchAll();
             data.cuts().endApplying();
             data.cuts().endTurn();
         }

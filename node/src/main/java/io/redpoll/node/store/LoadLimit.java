@@ -10,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
 /// Keeps a load of the files, and the data that a master sends, within the memory limit of a container. Only a load
 /// counts on [Swap].
 public final class LoadLimit {
-    /// This much data is never refused, because a running node accepts it.
+    /// A start never refuses this much data, because a running node accepts it.
     private static final long ACCEPTED_BYTES = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
 
     /// How far a master may take its replica above the ceiling: more than clients can, and less than the load at
@@ -27,6 +27,7 @@ public final class LoadLimit {
     }
 
     private final Keyspace keyspace;
+    private volatile long uncheckedBytes;
     private volatile boolean isLoading;
     private volatile boolean isExceeded;
     private volatile boolean isReplicating;
@@ -39,6 +40,16 @@ public final class LoadLimit {
     ///
     /// @throws IOException if the load fails, or the data fits neither into the memory nor on the disk
     public <T> T run(Load<T> load) throws IOException {
+        return run(load, ACCEPTED_BYTES);
+    }
+
+    /// Like [#run(Load)], while clients may hold much of the memory. Even little data may not fit then.
+    public <T> T runBesideClients(Load<T> load) throws IOException {
+        return run(load, 0);
+    }
+
+    private <T> T run(Load<T> load, long uncheckedBytes) throws IOException {
+        this.uncheckedBytes = uncheckedBytes;
         isExceeded = false;
         isLoading = true;
         Swap.PROCESS.setLoading(true);
@@ -121,7 +132,7 @@ public final class LoadLimit {
         if (!tryReplicaRoom(bytes)) {
             throw new ReplicaFullException();
         }
-        if (!isLoading || keyspace.usedMemory() + bytes <= ACCEPTED_BYTES) {
+        if (!isLoading || MemoryCeiling.LIMIT_BYTES == 0 || keyspace.usedMemory() + bytes <= uncheckedBytes) {
             return;
         }
         var ceiling = MemoryCeiling.PROCESS;

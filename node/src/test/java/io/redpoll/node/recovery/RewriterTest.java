@@ -29,6 +29,7 @@ import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,7 @@ class RewriterTest {
 
     private long nowMs = 1_800_000_000_000L;
     private long elapsedNs;
+    private final List<IOException> fatalErrors = new CopyOnWriteArrayList<>();
     private final MemoryDisk disk = new MemoryDisk();
     private final Slab slab = new Slab(1L << 34);
     private final Config directives = NodeDirectives.read(List.of());
@@ -66,7 +68,7 @@ class RewriterTest {
 
     private Recovery recovery() {
         return new Recovery(
-                config(), () -> SnapshotConfig.of(directives), disk, dispatch, this::newKeyspace, error -> {});
+                config(), () -> SnapshotConfig.of(directives), disk, dispatch, this::newKeyspace, fatalErrors::add);
     }
 
     private Rewriter rewriter(Recovery recovery) {
@@ -98,6 +100,29 @@ class RewriterTest {
             assertThrows(IOException.class, () -> recovery.cutTo(cut));
             disk.failFiles("");
             write();
+        }
+    }
+
+    @Test
+    void failedReplayOfARollbackLeavesAnEmptyReplicaThatKeepsItsFiles() throws Exception {
+        long cut;
+        try (var recovery = recovery();
+                var rewriter = rewriter(recovery)) {
+            recovery.start(_ -> {
+                throw new IllegalStateException("clients hold the heap");
+            });
+            cut = write();
+            write();
+
+            assertThrows(IllegalStateException.class, () -> recovery.cutTo(cut));
+
+            assertEquals(List.of(), fatalErrors);
+            assertTrue(recovery.lacksWrite());
+            assertTrue(recovery.isAppendOnly(), "the next full resynchronization writes a file");
+            assertTrue(new ShutdownRewrite(recovery, rewriter).await(false));
+        }
+        try (var restarted = recovery()) {
+            assertEquals(cut, Objects.requireNonNull(restarted.start(_ -> {})).end());
         }
     }
 
