@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 public final class OffloadedSession {
     private static final long RETRY_NS = 1_000_000;
 
-    /// The heap for a parsed argument, while its arrays double.
-    private static final long PARSED_ARGUMENT_BYTES = 3 * (Long.BYTES + Integer.BYTES);
-
     private static final int UNCHECKED_ARGUMENTS_MAX = 4_096;
 
     /// Keeps several threads from finding the same room in the heap.
@@ -94,7 +91,7 @@ public final class OffloadedSession {
             parse(request);
         } else {
             synchronized (PARSING) {
-                if (!MeasuredHeap.hasRoom(PARSED_ARGUMENT_BYTES * arguments)) {
+                if (!MeasuredHeap.hasRoom(Requests.ARGUMENT_HEAP_BYTES * arguments)) {
                     throw CommandException.NEEDS_TOO_MUCH;
                 }
                 parse(request);

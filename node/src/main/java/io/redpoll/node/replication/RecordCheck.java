@@ -1,6 +1,7 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.command.CommandFinder;
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.proto.bytes.Slice;
@@ -13,9 +14,6 @@ import java.util.function.BooleanSupplier;
 /// Checks a record of the master before it enters the journal. The append-only file gets its bytes unchanged, and
 /// the node does not start if they are anything but known writes. Used by one thread.
 final class RecordCheck {
-    /// The heap that an argument needs in a replay, which is more than in the stream.
-    private static final long ARGUMENT_BYTES = 64;
-
     private static final int UNCHECKED_ARGUMENTS_MAX = 16_384;
 
     private final int databases;
@@ -63,7 +61,8 @@ final class RecordCheck {
                     "a record holds the unknown write '" + argument(0).begin(64) + "'");
         }
         int arguments = requests.arguments(0);
-        if (arguments > UNCHECKED_ARGUMENTS_MAX && !MeasuredHeap.hasRoom(ARGUMENT_BYTES * arguments)) {
+        if (arguments > UNCHECKED_ARGUMENTS_MAX
+                && !MeasuredHeap.hasRoom((long) CommandMemory.ARGUMENT_BYTES * arguments)) {
             throw new IllegalStateException("a record has too many arguments for the heap");
         }
         if (!command.isWrite && command.name.equals("select")) {

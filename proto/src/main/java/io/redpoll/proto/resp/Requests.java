@@ -10,6 +10,9 @@ import java.util.Arrays;
 /// large enough for usual requests. The addresses are those of the buffer that was read, and are valid as long as it
 /// is. Only arguments of inline commands are copies, which are valid until [#clear()].
 public final class Requests {
+    /// The most heap that a parsed argument takes: an address and a length, while their arrays double.
+    public static final long ARGUMENT_HEAP_BYTES = 3 * (Long.BYTES + Integer.BYTES);
+
     private static final int COPY_BYTES = 4 * 1024;
 
     /// [#shrink()] frees arrays that have room for more arguments than this, because only very large requests need
