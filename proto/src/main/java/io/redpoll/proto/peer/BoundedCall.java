@@ -77,6 +77,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     private boolean isFirst = true;
     private boolean isRefused;
 
+    /// Whether the service has ended the call. gRPC delivers requests until it has sent that end to the peer.
+    private volatile boolean isClosed;
+
     @SuppressWarnings("unchecked") // a ServerCall has no requests, only their type
     BoundedCall(ServerMethodDefinition<Q, R> definition, ServerCall<InputStream, R> call, Metadata headers) {
         this.call = call;
@@ -92,7 +95,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         isFirst = false;
         long before = requestBytes;
         try {
-            if (!isRefused) {
+            if (!isRefused && !isClosed) {
                 service.onMessage(parse(encoded));
             }
         } catch (InvalidProtocolBufferException malformed) {
@@ -208,6 +211,12 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
                 usage.charge(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
             }
             super.sendMessage(reply);
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            isClosed = true;
+            super.close(status, trailers);
         }
     }
 }

@@ -192,6 +192,41 @@ class PeerMemoryTest {
         Await.until("reading continues", () -> channel.config().isAutoRead());
     }
 
+    /// It would never release what it allocates for such a message.
+    @Test
+    void serviceGetsNoMessageAfterItHasEndedTheCall() throws Exception {
+        var isHalfClosed = new CompletableFuture<Boolean>();
+        server.offer(new BusGrpc.BusImplBase() {
+            @Override
+            public StreamObserver<Publication> deliver(StreamObserver<DeliverySummary> replies) {
+                return new StreamObserver<>() {
+                    @Override
+                    public void onNext(Publication publication) {
+                        if (delivered.incrementAndGet() == 1) {
+                            replies.onNext(DeliverySummary.getDefaultInstance()); // unread, so the call stays open
+                            replies.onCompleted();
+                        }
+                    }
+
+                    @Override
+                    public void onError(Throwable gone) {}
+
+                    @Override
+                    public void onCompleted() {
+                        isHalfClosed.complete(true);
+                    }
+                };
+            }
+        });
+        var frames = new GrpcFrames().call(DELIVER).message(new byte[0]).message(new byte[0]);
+        frames.endRequest();
+
+        connect(frames);
+
+        isHalfClosed.get(20, TimeUnit.SECONDS);
+        assertEquals(1, delivered.get());
+    }
+
     private void assertOnlySenderIsClosed(GrpcFrames frames) throws IOException {
         var other = connect(new GrpcFrames().call(DELIVER));
         var sender = connect(frames);
