@@ -55,6 +55,8 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
             reply.setRefusal("the request has too many addresses, or an invalid one");
         } else if (isInUse() && !isRemoved(request)) {
             reply.setRefusal("this sentinel watches masters already");
+        } else if (!group.tryCountGroupChange()) {
+            reply.setRefusal(ControlGroup.TOO_MANY_CHANGES);
         } else {
             reply.setSelf(toWire(start.apply(request)));
         }

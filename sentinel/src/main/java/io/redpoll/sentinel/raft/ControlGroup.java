@@ -60,7 +60,10 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Each change of the group leaves about 1 KB in the heap, because Ratis never forgets a Raft id. A forged
     /// hello message can cause such a change.
-    private static final int GROUP_CHANGES_MAX = (int) (StateLimits.PROCESS.heapBytes() / (16 << 10));
+    private static final Semaphore GROUP_CHANGES_OF_PROCESS = new Semaphore((int) (StateLimits.PROCESS.heapBytes() / (16 << 10)));
+
+    public static final String TOO_MANY_CHANGES =
+            "this sentinel has changed its group too often, and must be restarted to do it again";
 
     private final Path directory;
     private final PeerServer peerServer;
@@ -96,7 +99,7 @@ public final class ControlGroup implements AutoCloseable {
     /// @param channels returns the channel to another sentinel
     public ControlGroup(
             Path directory, Member self, PeerServer peerServer, Function<Member, Channel> channels, Timing timing) {
-        this(directory, self, peerServer, channels, timing, GROUP_CHANGES_MAX);
+        this(directory, self, peerServer, channels, timing, GROUP_CHANGES_OF_PROCESS);
     }
 
     ControlGroup(
@@ -105,8 +108,8 @@ public final class ControlGroup implements AutoCloseable {
             PeerServer peerServer,
             Function<Member, Channel> channels,
             Timing timing,
-            int groupChangesMax) {
-        this.groupChanges = new Semaphore(groupChangesMax);
+            Semaphore groupChanges) {
+        this.groupChanges = groupChanges;
         this.directory = directory;
         this.self = self;
         this.peerServer = peerServer;
@@ -273,11 +276,15 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException also if there have been too many; this sentinel then stays in its group
     public void changeGroup(Move move) throws IOException, InterruptedException {
-        if (!groupChanges.tryAcquire()) {
-            throw new IOException(
-                    "this sentinel has changed its group too often, and must be restarted to do it again");
+        if (!tryCountGroupChange()) {
+            throw new IOException(TOO_MANY_CHANGES);
         }
         move(move);
+    }
+
+    /// Called before this process takes a new Raft id; returns false if it has taken too many.
+    public boolean tryCountGroupChange() {
+        return groupChanges.tryAcquire();
     }
 
     /// Runs a move. Until it is complete, [#state()] stays as it was, and commits of other threads wait.

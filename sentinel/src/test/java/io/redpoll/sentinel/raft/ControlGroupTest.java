@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.raft;
 
+import java.util.concurrent.Semaphore;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -69,7 +70,7 @@ class ControlGroupTest {
                         port.server(),
                         _ -> fail("it is alone"),
                         ControlGroup.Timing.DEFAULT,
-                        1)) {
+                        new Semaphore(1))) {
             group.changeGroup(() -> group.startAlone("first"));
             assertThrows(IOException.class, () -> group.changeGroup(() -> group.startAlone("second")));
             assertTrue(group.selfAsPeer().belongsTo("first"));
