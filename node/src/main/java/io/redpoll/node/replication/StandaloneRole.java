@@ -87,7 +87,7 @@ final class StandaloneRole {
                     new Object[] {Long.toString(identity.promisedEpoch()), Long.toString(role.ledEpoch())});
             return;
         }
-        boolean isOld = isOlderThan(role.ledEpoch(), loaded);
+        boolean isOld = endsInAnotherEpoch(role.ledEpoch(), loaded);
         if (isOld) {
             node.caughtUp(false);
         }
@@ -134,7 +134,7 @@ final class StandaloneRole {
     /// Whether the append-only file does not end in the epoch that this node led: the node was killed between a full
     /// resynchronization and the end of the first rewrite, so that the file has the data from before. Its epoch is
     /// higher if REPLICAOF has named a master with a lower one.
-    private static boolean isOlderThan(long ledEpoch, @Nullable AofLoadResult loaded) {
+    private static boolean endsInAnotherEpoch(long ledEpoch, @Nullable AofLoadResult loaded) {
         return loaded != null && !loaded.edited() && ledEpoch > 0 && loaded.lastEpoch() != ledEpoch;
     }
 
