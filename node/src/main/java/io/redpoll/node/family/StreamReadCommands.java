@@ -291,6 +291,7 @@ public final class StreamReadCommands implements Family {
                 }
                 if (group != null && after[i] == null && isClaim() && IdleEntries.isAny(stream, group, minIdleMs)) {
                     searched += group.pendingCount();
+                    call.expect(searched / PENDING_IN_A_STEP); // before the next search, which may take as long
                     entries += Math.min(wanted, group.pendingCount());
                 }
                 if (group != null && after[i] == null && !group.last().equals(StreamId.MAX)) {
