@@ -13,6 +13,7 @@ import io.redpoll.node.store.Keyspace;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
@@ -20,6 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The state that all dispatchers of a node share. Each event loop has its own [Dispatcher].
 public final class DispatchContext implements AutoCloseable {
+    /// Each takes 230 KB of the heap.
+    private static final int BORROWED_DISPATCHERS_MAX =
+            Math.clamp(Runtime.getRuntime().maxMemory() >> 22, 20, 128);
+
     private @Nullable CommandTable table;
     private final ServingState state;
     private final Keyspace keyspace;
@@ -36,6 +41,7 @@ public final class DispatchContext implements AutoCloseable {
     private final LongCommands longCommands;
     private final Workers workers;
     private final Queue<Dispatcher> idleDispatchers = new ConcurrentLinkedQueue<>();
+    private final Semaphore mayBorrow = new Semaphore(BORROWED_DISPATCHERS_MAX);
     private final AtomicLong flushes = new AtomicLong();
     private volatile boolean scriptsRunAll;
     private final ReentrantReadWriteLock evicting = new ReentrantReadWriteLock();
@@ -75,7 +81,10 @@ public final class DispatchContext implements AutoCloseable {
 
     /// A dispatcher for temporary use, until [#giveBack(Dispatcher)]. These are reused, because the node keeps the
     /// counters and the cached memory of each dispatcher for as long as it runs.
-    Dispatcher borrowDispatcher() {
+    Dispatcher borrowDispatcher() throws TooManyClientsException {
+        if (!mayBorrow.tryAcquire()) {
+            throw new TooManyClientsException();
+        }
         var idle = idleDispatchers.poll();
         return idle == null ? dispatcher() : idle;
     }
@@ -83,6 +92,7 @@ public final class DispatchContext implements AutoCloseable {
     void giveBack(Dispatcher dispatcher) {
         dispatcher.releaseCachedBlocks();
         idleDispatchers.add(dispatcher);
+        mayBorrow.release();
     }
 
     /// Sets whether scripts may run commands that are forbidden in scripts, for tests (DEBUG SET-DISABLE-DENY-SCRIPTS).

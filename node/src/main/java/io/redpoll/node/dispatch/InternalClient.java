@@ -29,9 +29,6 @@ public final class InternalClient implements AutoCloseable {
 
     private static final int EMPTY_ARGUMENT_BYTES = "$0\r\n\r\n".length();
 
-    /// An address and a length, in arrays that may be half empty.
-    private static final long PARSED_ARGUMENT_BYTES = 2 * (Long.BYTES + Integer.BYTES);
-
     /// The limits of [#writeUnlink]. Its last key may exceed the size.
     private static final int UNLINK_KEYS_MAX = 100;
 
@@ -44,7 +41,7 @@ public final class InternalClient implements AutoCloseable {
     private final RespReader reader = new RespReader(LIMITS);
     private final Requests requests = new Requests();
 
-    public InternalClient(DispatchContext dispatch) {
+    public InternalClient(DispatchContext dispatch) throws TooManyClientsException {
         this.dispatch = dispatch;
         dispatcher = dispatch.borrowDispatcher();
         session = Session.within(
@@ -70,7 +67,7 @@ public final class InternalClient implements AutoCloseable {
 
     /// An upper limit for the heap memory of the parsed commands, while those in [#text()] run or are held back.
     public long parsedBytesMax() {
-        return PARSED_ARGUMENT_BYTES * Math.min(text.size() / EMPTY_ARGUMENT_BYTES, CommandMemory.ARGUMENTS_MAX);
+        return Requests.ARGUMENT_HEAP_BYTES * Math.min(text.size() / EMPTY_ARGUMENT_BYTES, CommandMemory.ARGUMENTS_MAX);
     }
 
     /// Runs the commands written since the last call, and waits while they are held back. Replies are dropped.

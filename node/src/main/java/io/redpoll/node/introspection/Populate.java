@@ -3,10 +3,13 @@ package io.redpoll.node.introspection;
 import static io.redpoll.node.command.CommandException.OUT_OF_RANGE;
 
 import io.redpoll.node.command.Call;
+import io.redpoll.node.command.CommandException;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.error.ErrorText;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 
@@ -39,6 +42,8 @@ final class Populate {
                 var arena = Arena.ofConfined()) {
             var padded = new Slice().point(arena.allocate(size).address(), (int) size);
             populate(client, call.session().db(), count, prefix, padded);
+        } catch (TooManyClientsException e) {
+            throw CommandException.error(ErrorText.of(e));
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
         }

@@ -6,7 +6,9 @@ import io.grpc.stub.StreamObserver;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -34,7 +36,12 @@ final class FunctionCopy {
     /// @return the reason for the failure; empty on success
     static String send(DispatchContext dispatch, ManagedChannel target, ClusterMap map, SlotTransfer transfer)
             throws InterruptedException {
-        var command = command(dispatch);
+        byte[] command;
+        try {
+            command = command(dispatch);
+        } catch (TooManyClientsException e) {
+            return ErrorText.of(e);
+        }
         var answer = new CompletableFuture<SlotsReceived>();
         var up = SlotReceiverGrpc.newStub(target)
                 .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
@@ -60,7 +67,7 @@ final class FunctionCopy {
 
     /// Builds a FUNCTION RESTORE command from the reply to FUNCTION DUMP. It uses REPLACE, because an earlier attempt
     /// may have sent the same libraries.
-    private static byte[] command(DispatchContext dispatch) throws InterruptedException {
+    private static byte[] command(DispatchContext dispatch) throws TooManyClientsException, InterruptedException {
         var command = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         try (var client = new InternalClient(dispatch)) {
             client.text().array(2);

@@ -4,8 +4,10 @@ import io.netty.buffer.ByteBuf;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
@@ -161,7 +163,12 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     Outcome run(MigrateOptions wanted) {
-        var client = new InternalClient(dispatch);
+        InternalClient client;
+        try {
+            client = new InternalClient(dispatch);
+        } catch (TooManyClientsException e) {
+            return new Outcome("ERR " + ErrorText.of(e), false, 0);
+        }
         try (client) {
             return run(wanted, client);
         } catch (Refused e) {
@@ -255,17 +262,14 @@ public final class KeyMigrator implements AutoCloseable {
         try {
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wanted.timeoutMs());
             ask(client, wanted.database(), UNWATCH);
-            long bytes = look(client, wanted, progress.items.get(progress.done));
-            if (bytes > SMALL_PAYLOAD_BYTES_MAX && bytes < PAYLOAD_BYTES.get() && !hasRoomForPayloads()) {
-                throw new Refused("OOM other migrations hold too much memory");
-            }
+            long bytes = look(client, wanted, progress.items.get(progress.done), 0);
             while (bytes < GROUP_BYTES
-                    && hasRoomForPayloads()
+                    && isWithinLimit(PAYLOAD_BYTES.get())
                     && MemoryCeiling.PROCESS.hasRoom(bytes)
                     && end < progress.items.size()
                     && end < progress.done + GROUP_KEYS
                     && begin(wanted, progress.items.get(end))) {
-                bytes += look(client, wanted, progress.items.get(end++));
+                bytes = look(client, wanted, progress.items.get(end++), bytes);
             }
             var left = progress.items.subList(progress.done, end);
             while (true) {
@@ -280,12 +284,15 @@ public final class KeyMigrator implements AutoCloseable {
                     deleteCopies(target, left);
                     throw new SocketTimeoutException("the keys change faster than they can be sent");
                 }
+                progress.items.subList(progress.done, end).forEach(Item::release);
+                bytes = 0;
                 for (var item : left) {
-                    look(client, wanted, item);
+                    bytes = look(client, wanted, item, bytes);
                 }
             }
             isComplete = true;
         } catch (Refused e) {
+            progress.items.subList(progress.done, end).forEach(Item::release); // the target may stall
             deleteCopies(target, progress.items.subList(progress.done, end));
             throw e;
         } finally {
@@ -342,8 +349,9 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Watches a key, then reads it, so that a later change is noticed when the key is deleted.
     ///
-    /// @return the memory of the value's copy, in bytes
-    private static int look(InternalClient client, MigrateOptions wanted, Item item)
+    /// @param groupBytes the memory of the values that this migration holds already
+    /// @return that memory with the copy of this value
+    private static long look(InternalClient client, MigrateOptions wanted, Item item, long groupBytes)
             throws Refused, InterruptedException {
         item.release();
         ask(client, wanted.database(), WATCH, item.key);
@@ -351,16 +359,19 @@ public final class KeyMigrator implements AutoCloseable {
         var value = ask(client, wanted.database(), DUMP, item.key);
         item.payload = isNil(value) ? null : value.take();
         if (item.payload == null) {
-            return 0;
+            return groupBytes;
         }
-        PAYLOAD_BYTES.addAndGet(item.payload.capacity());
-        return item.payload.capacity();
+        int bytes = item.payload.capacity();
+        if (!isWithinLimit(PAYLOAD_BYTES.getAndAdd(bytes)) && groupBytes + bytes > SMALL_PAYLOAD_BYTES_MAX) {
+            throw new Refused("OOM migrations hold too much memory");
+        }
+        return groupBytes + bytes;
     }
 
-    /// Whether the values of all migrations are within their limit. A target that does not read keeps them for long.
-    private static boolean hasRoomForPayloads() {
+    /// Whether another value may be added to those of all migrations. A target that does not read keeps them for long.
+    private static boolean isWithinLimit(long payloadBytes) {
         long ceiling = MemoryCeiling.PROCESS.bytes();
-        return ceiling == 0 || PAYLOAD_BYTES.get() <= ceiling / 8;
+        return ceiling == 0 || payloadBytes <= ceiling / 8;
     }
 
     /// Sends the keys that exist. Copies that were sent before are deleted if the key does not exist any more or if the

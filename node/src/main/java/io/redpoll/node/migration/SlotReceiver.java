@@ -7,6 +7,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.cluster.SlotRanges;
@@ -26,7 +27,6 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -65,11 +65,6 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// The limit for the commands of all calls that have not run yet. One value may be 512 MiB or more.
     private static final long BUFFERED_BYTES_MAX = 2_000L << 20;
 
-    /// How many transfers may arrive at once. Each takes 230 KB of the heap for its dispatcher.
-    private static final int TRANSFERS_MAX =
-            (int) Math.max(16, Runtime.getRuntime().maxMemory() >> 22);
-
-    private final Semaphore transfers = new Semaphore(TRANSFERS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final HeapAccount parsedCommands = HeapBudget.COMMANDS.open();
     private final DispatchContext dispatch;
@@ -129,6 +124,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (!refusal.isEmpty()) {
                 return refusal;
             }
+        } catch (TooManyClientsException e) {
+            return ErrorText.of(e);
         }
         if (!isSafeSoon(dispatch.journal().end())) {
             return NOT_SAFE;
@@ -150,6 +147,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (dispatch.keyspace().size(DATABASE, slot) > 0) {
                 copies.delete(slot);
             }
+        } catch (TooManyClientsException e) {
+            return ErrorText.of(e);
         } catch (InterruptedException ending) {
             Thread.currentThread().interrupt();
             return "the node is shutting down";
@@ -196,7 +195,6 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private long flushes;
 
         private long ownBufferedBytes;
-        private boolean isOver;
 
         Receiving(StreamObserver<SlotsReceived> reply) {
             this.reply = reply;
@@ -219,17 +217,15 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         private void process(SlotData data) {
-            if (isOver) {
-                return; // gRPC delivers messages until it has sent the end of the call
-            }
             if (data.hasMap()) {
                 maps.accept(data.getMap());
                 release();
-                if (!transfers.tryAcquire()) {
-                    refuseIf("the target receives too many transfers at once");
+                try {
+                    client = new InternalClient(dispatch).withoutExpiry();
+                } catch (TooManyClientsException e) {
+                    refuseIf(ErrorText.of(e));
                     return;
                 }
-                client = new InternalClient(dispatch).withoutExpiry();
                 began = data.getBegan();
                 leadership = dispatch.state().leadership();
                 refuseIf(begin(client));
@@ -363,7 +359,6 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         private void end() {
-            isOver = true;
             release();
             reply.onCompleted();
         }
@@ -378,7 +373,6 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (client != null) {
                 client.close();
                 client = null;
-                transfers.release();
             }
         }
     }

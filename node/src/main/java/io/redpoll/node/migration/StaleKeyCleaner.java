@@ -3,6 +3,7 @@ package io.redpoll.node.migration;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
+import io.redpoll.node.dispatch.TooManyClientsException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -52,6 +53,8 @@ public final class StaleKeyCleaner {
                     Long.toString(count)
                 });
             }
+        } catch (TooManyClientsException e) {
+            // The next tick tries again.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -62,7 +65,7 @@ public final class StaleKeyCleaner {
     /// Deletes the copies in some slots. Skips a slot that belongs to this shard or is moving here.
     ///
     /// @return how many there were
-    long delete(int... slots) throws InterruptedException {
+    long delete(int... slots) throws TooManyClientsException, InterruptedException {
         long count = 0;
         try (var client = new InternalClient(dispatch).onlyForStaleKeys()) {
             for (int slot : slots) {

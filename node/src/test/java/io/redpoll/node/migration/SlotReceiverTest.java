@@ -22,6 +22,7 @@ import io.redpoll.proto.rpc.SlotsReceived;
 import io.redpoll.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -205,6 +206,32 @@ class SlotReceiverTest {
             assertEquals("", refusal(answers));
             assertEquals(":0", cluster.atTarget.ask("COMMANDLOG LEN LARGE-REPLY"));
             channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void openTransfersAreLimited() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            var map = cluster.beginTransfer(SLOT);
+            cluster.awaitMap();
+            var first = SlotData.newBuilder()
+                    .setMap(map)
+                    .setBegan(map.getVersion())
+                    .setConfirm(true)
+                    .build();
+            var channels = List.of(channelToTarget(cluster), channelToTarget(cluster));
+
+            var refusal = "";
+            for (int i = 0; i < 200 && refusal.isEmpty(); i++) {
+                SlotReceiverGrpc.newStub(channels.get(i % 2))
+                        .receive(into(answers))
+                        .onNext(first);
+                refusal = refusal(answers);
+            }
+
+            assertEquals("too many migrations are in progress, try again later", refusal);
+            channels.forEach(ManagedChannel::shutdownNow);
         }
     }
 

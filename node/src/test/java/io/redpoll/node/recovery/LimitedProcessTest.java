@@ -8,7 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -369,6 +374,31 @@ class LimitedProcessTest {
             client.ask("FCALL f 0");
         }
         assertEquals("-ERR library l uses too much memory: load it again", client.ask("FCALL f 0"));
+    }
+
+    /// Each key has one byte when it is sent first, and is sent again because it has grown meanwhile.
+    @Test
+    void valuesForAServerThatDoesNotReadAreLimited() throws IOException {
+        client.ask("CONFIG SET rdbcompression no");
+        try (var target = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            client.ask("MSET a 1 b 1 c 1 d 1 e 1");
+            var migrating = connect();
+            migrating.sendInline("MIGRATE 127.0.0.1 " + target.getLocalPort() + " '' 0 600000 KEYS a b c d e");
+            try (var socket = target.accept()) {
+                socket.getOutputStream().write("+OK\r\n".getBytes(StandardCharsets.US_ASCII)); // for SELECT
+                var lines =
+                        new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1));
+                assertTrue(lines.lines().anyMatch("RESTORE"::equals));
+                for (var key : List.of("a", "b", "c", "d", "e")) {
+                    assertEquals(":8000001", client.ask("SETRANGE " + key + " 8000000 x"));
+                }
+
+                socket.getOutputStream().write("+OK\r\n".repeat(10).getBytes(StandardCharsets.US_ASCII));
+
+                assertEquals("-OOM migrations hold too much memory", migrating.read());
+                assertEquals(":5", client.ask("EXISTS a b c d e"));
+            }
+        }
     }
 
     private static String quoted(String hex) {

@@ -60,7 +60,8 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Each change of the group leaves about 1 KB in the heap, because Ratis never forgets a Raft id. A forged
     /// hello message can cause such a change.
-    private static final Semaphore GROUP_CHANGES_OF_PROCESS = new Semaphore((int) (StateLimits.PROCESS.heapBytes() / (16 << 10)));
+    private static final Semaphore GROUP_CHANGES_OF_PROCESS =
+            new Semaphore((int) (StateLimits.PROCESS.heapBytes() / (16 << 10)));
 
     public static final String TOO_MANY_CHANGES =
             "this sentinel has changed its group too often, and must be restarted to do it again";
