@@ -70,7 +70,7 @@ public final class Saver implements AutoCloseable {
         public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {}
     };
 
-    /// How often a snapshot is started again because the databases were emptied or swapped meanwhile.
+    /// How often a snapshot is started again because the databases were emptied meanwhile.
     private static final int ATTEMPTS_MAX = 10;
 
     private final Supplier<SnapshotConfig> config;
@@ -305,13 +305,13 @@ public final class Saver implements AutoCloseable {
                         Level.INFO,
                         cancelled
                                 ? "Background saving was cancelled"
-                                : "Background saving starts again: the databases were emptied or swapped meanwhile");
+                                : "Background saving starts again: the databases were emptied meanwhile");
             }
             if (!cancelled) {
                 cancelled = true; // no failure: writes go on
                 LOG.log(
                         Level.WARNING,
-                        "No snapshot was saved: databases were emptied or swapped during each of {0} attempts. The previous"
+                        "No snapshot was saved: databases were emptied during each of {0} attempts. The previous"
                                 + " file is unchanged",
                         ATTEMPTS_MAX);
             }
@@ -325,7 +325,7 @@ public final class Saver implements AutoCloseable {
         return null;
     }
 
-    /// Returns null if the snapshot was cancelled, or if the databases were emptied or swapped meanwhile.
+    /// Returns null if the snapshot was cancelled, or if the databases were emptied meanwhile.
     private @Nullable Saved attempt(Runnable atTheCut, boolean givesWay) throws IOException {
         var now = config.get();
         var temporary = TemporaryFile.in(now.directory(), "", "rdb");
@@ -425,7 +425,7 @@ public final class Saver implements AutoCloseable {
     /// snapshot is being made.
     ///
     /// @param atTheCut called under all slot locks at the moment when the snapshot is taken; called again if the
-    ///     snapshot must be repeated because the databases were emptied or swapped meanwhile
+    ///     snapshot must be repeated because the databases were emptied meanwhile
     /// @param givenUp returns true to cancel; checked while waiting for another snapshot, and periodically while
     ///     the file is written
     /// @return null if the snapshot was cancelled
@@ -467,7 +467,7 @@ public final class Saver implements AutoCloseable {
         }
     }
 
-    /// Returns null if the snapshot was cancelled, or the databases were emptied or swapped meanwhile.
+    /// Returns null if the snapshot was cancelled, or the databases were emptied meanwhile.
     private @Nullable FileChannel unnamed(Contents contents, Runnable atTheCut, BooleanSupplier givenUp)
             throws IOException {
         var now = config.get();

@@ -1,7 +1,6 @@
 package io.redpoll.node.recovery;
 
 import io.netty.buffer.ByteBuf;
-import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -47,19 +46,17 @@ final class SnapshotFileWriter {
 
     /// Returns when the file is complete.
     ///
-    /// @return false if the snapshot was cancelled, or the databases were emptied or swapped: the file cannot be
+    /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
     ///     used then
     /// @throws IOException if the file cannot be written, or if data was overwritten faster than it could be
     ///     written
-    boolean run(Keyspace keyspace) throws IOException {
-        var access = keyspace.access();
+    boolean run() throws IOException {
         boolean whole;
         try {
-            whole = cut.run(access, this::passSome);
+            whole = cut.run(this::passSome);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {
-            access.close();
             content.onGrowth(bytes -> {});
             waiting.accept(0);
         }

@@ -36,11 +36,11 @@ public final class SnapshotStarter {
     /// Writes a snapshot to the disk, and returns when the file is complete. Writes pause while the disk is too slow.
     ///
     /// @param givesWay see [SnapshotFileWriter]
-    /// @return false if the snapshot was cancelled, or the databases were emptied or swapped: the file cannot be
+    /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
     ///     used then
     boolean write(Snapshot cut, SnapshotEncoder content, SnapshotFileWriter.Pieces file, boolean givesWay)
             throws IOException {
-        return new SnapshotFileWriter(cut, content, file, givesWay, disk::snapshotPending).run(keyspace);
+        return new SnapshotFileWriter(cut, content, file, givesWay, disk::snapshotPending).run();
     }
 
     /// Waits until no other snapshot is in progress, and then keeps others from beginning.

@@ -112,11 +112,11 @@ final class BackupSending implements StreamObserver<BackupRequest> {
         }
     }
 
-    /// Called at the moment of the snapshot, under all slot locks. If databases are emptied or swapped later, the
+    /// Called at the moment of the snapshot, under all slot locks. If databases are emptied later, the
     /// backup fails, because a snapshot of another moment would not match those of other shards.
     private void cut() {
         if (isCut) {
-            fail("the databases were emptied or swapped meanwhile");
+            fail("the databases were emptied meanwhile");
             return;
         }
         isCut = true;

@@ -248,7 +248,7 @@ final class RespReplica implements Replica {
                 push("+FULLRESYNC " + stream.id() + " " + begun.offset() + "\r\n");
             }
         } else if (announced != null && announced != begun) {
-            end("the snapshot had to be repeated, because the databases were emptied or swapped");
+            end("the snapshot had to be repeated, because the databases were emptied");
         }
         announced = begun;
         return true;

@@ -46,25 +46,20 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
             feed.markSnapshot();
             text.libraries(data.recovery().libraries().texts());
         });
-        var access = data.keyspace().access();
-        try {
-            long start = feed.beginSnapshot();
-            boolean isComplete = snapshot.run(access, () -> drain(snapshot, text, BATCH_BYTES));
-            drain(snapshot, text, 1);
-            if (!isComplete || text.isOverrun() || feed.isOver()) {
-                feed.end("the snapshot was cancelled");
-                return;
-            }
-            feed.endSnapshot();
-            LOG.log(Level.INFO, "Full resynchronization of {0}: {1} keys as of position {2} in {3} ms", new Object[] {
-                replica.name(),
-                Long.toString(text.records()),
-                Long.toString(start),
-                Long.toString(TimeUnit.NANOSECONDS.toMillis(data.time().nowNs() - beganNs))
-            });
-        } finally {
-            access.close();
+        long start = feed.beginSnapshot();
+        boolean isComplete = snapshot.run(() -> drain(snapshot, text, BATCH_BYTES));
+        drain(snapshot, text, 1);
+        if (!isComplete || text.isOverrun() || feed.isOver()) {
+            feed.end("the snapshot was cancelled");
+            return;
         }
+        feed.endSnapshot();
+        LOG.log(Level.INFO, "Full resynchronization of {0}: {1} keys as of position {2} in {3} ms", new Object[] {
+            replica.name(),
+            Long.toString(text.records()),
+            Long.toString(start),
+            Long.toString(TimeUnit.NANOSECONDS.toMillis(data.time().nowNs() - beganNs))
+        });
     }
 
     /// Sends the collected bytes, if there are enough for a message. No lock is held, because this may wait for the

@@ -294,6 +294,10 @@ public final class Keyspace {
     /// Like [#flush(int, Runnable)], for a caller that holds all locks.
     public long flushLocked(int database) {
         if (database != ALL) {
+            var content = databaseIfPresent(database);
+            if (snapshot != null && content != null) {
+                snapshot.beforeFlush(content);
+            }
             return empty(database, bytesPerKey());
         }
         long size = emptyAll();
@@ -307,6 +311,9 @@ public final class Keyspace {
         double bytesPerKey = bytesPerKey();
         long size = 0;
         for (int each = 0; each < databases(); each++) {
+            if (size(each) > 0) {
+                cancelSnapshot();
+            }
             size += empty(each, bytesPerKey);
         }
         return size;
@@ -314,12 +321,15 @@ public final class Keyspace {
 
     private long empty(int database, double bytesPerKey) {
         var content = databaseIfPresent(database);
-        long size = content == null ? 0 : content.size();
-        if (content != null && size > 0) {
-            cancelSnapshot();
+        if (content == null) {
+            return 0;
+        }
+        long size = content.size();
+        var tables = content.detach(); // also without keys, because that frees the pages of its arrays
+        assert (tables.length > 0) == (size > 0) : "an empty slot has no table";
+        if (size > 0) {
             otherChanges.add(size);
-            long bytes = (long) (size * bytesPerKey);
-            reclaimer.reclaim(content.detach(), size, bytes);
+            reclaimer.reclaim(tables, size, (long) (size * bytesPerKey));
         }
         return size;
     }
@@ -340,8 +350,12 @@ public final class Keyspace {
 
     /// Swaps all keys of two databases. The caller holds all locks.
     public void exchangeLocked(int one, int other) {
-        cancelSnapshot();
-        database(one).exchange(database(other));
+        var first = database(one);
+        var second = database(other);
+        if (snapshot != null) {
+            snapshot.beforeExchange(one, other);
+        }
+        first.exchange(second);
     }
 
     /// Replaces all content by that of another keyspace with the same allocator. No other thread may use the other

@@ -200,13 +200,17 @@ final class SegmentedHashTable {
     /// Passes the address of every record to the consumer, in no particular order. Records may be freed meanwhile, but
     /// the table must not change.
     static void forEach(long root, LongConsumer records) {
+        forEachSegment(root, segment -> Segment.forEach(segment, records));
+    }
+
+    static void forEachSegment(long root, LongConsumer segments) {
         if (root == 0) {
             return;
         }
         long position = 0;
         do {
             long segment = at(root, position);
-            Segment.forEach(segment, records);
+            segments.accept(segment);
             position = Segment.end(segment);
         } while (position != 0);
     }

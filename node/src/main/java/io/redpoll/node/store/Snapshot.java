@@ -2,6 +2,9 @@ package io.redpoll.node.store;
 
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
+import java.lang.invoke.VarHandle;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /// A point-in-time snapshot of the keyspace, which is streamed to a [SnapshotSink].
 ///
@@ -11,7 +14,12 @@ import io.redpoll.proto.bytes.Slice;
 /// well. One thread iterates over the segments, passes all unmarked records to the sink, and clears the marks. Segments
 /// that are created after the cut have its number from the start. So a writer has extra work only once for each record
 /// that it changes, and the only extra memory is that of the sink.
+///
+/// The snapshot follows the content of a database through SWAPDB. FLUSHDB passes a small database to the sink first.
+/// A larger one cancels the snapshot, because the sink would need as much memory as the flush should free.
 public final class Snapshot {
+    private static final long FLUSHED_BYTES_MAX = 8 << 20;
+
     private final Keyspace keyspace;
     private final SnapshotSink sink;
     private final SnapshotSink walked;
@@ -30,8 +38,30 @@ public final class Snapshot {
         private final ElementIterator elements = new ElementIterator();
     }
 
-    /// Set by any thread; read under a slot lock, so that nothing reaches the sink after [#run(Access)] has seen it.
+    /// Set by any thread; read under a slot lock, so that nothing reaches the sink after [#run()] has seen it.
     private volatile boolean cancelled;
+
+    /// Null until the first swap. Changed under all slot locks.
+    private volatile @Nullable Swaps swaps;
+
+    /// The permutation of the databases since the cut, in both directions.
+    private static final class Swaps {
+        final int[] numbersAtCut;
+        final int[] numbersNow;
+
+        Swaps(int databases) {
+            numbersAtCut = IntStream.range(0, databases).toArray();
+            numbersNow = numbersAtCut.clone();
+        }
+
+        void exchange(int one, int other) {
+            int ofOne = numbersAtCut[one];
+            numbersAtCut[one] = numbersAtCut[other];
+            numbersAtCut[other] = ofOne;
+            numbersNow[numbersAtCut[one]] = one;
+            numbersNow[numbersAtCut[other]] = other;
+        }
+    }
 
     Snapshot(Keyspace keyspace, SnapshotSink sink, long version) {
         this.keyspace = keyspace;
@@ -41,26 +71,26 @@ public final class Snapshot {
     }
 
     /// Passes all remaining records to the sink, slot by slot; takes and releases the slot locks itself. Call it once,
-    /// from a thread that holds no slot lock. Changes the current database of the access.
+    /// from a thread that holds no slot lock.
     ///
     /// @return whether the sink received everything; false if the snapshot was cancelled, by [#cancel()] or
-    ///     because the keyspace was flushed or swapped meanwhile
-    public boolean run(Access access) {
-        return run(access, () -> {});
+    ///     because all data or a large database was deleted meanwhile
+    public boolean run() {
+        return run(() -> {});
     }
 
-    /// Like [#run(Access)].
+    /// Like [#run()].
     ///
     /// @param between called periodically while no lock is held, so that the caller can process what the sink has
     ///     received; may block
-    public boolean run(Access access, Runnable between) {
+    public boolean run(Runnable between) {
         try {
             for (int number = 0; number < keyspace.databases(); number++) {
                 // A database that was created later was empty at the cut.
-                if (keyspace.databaseIfPresent(number) != null) {
-                    access.begin(number, Access.BEFORE_ALL);
-                    for (int slot = 0; slot < HashSlot.COUNT && !cancelled; slot++) {
-                        walk(access.table(), slot, between);
+                var database = keyspace.databaseIfPresent(number);
+                for (int slot = 0; database != null && slot < HashSlot.COUNT && !cancelled; slot++) {
+                    if (!isEmpty(database, slot)) {
+                        walk(number, slot, between);
                     }
                 }
             }
@@ -70,27 +100,35 @@ public final class Snapshot {
         }
     }
 
-    /// Makes [#run(Access)] return false soon. From any thread, also from the sink. Even if a snapshot is cancelled
-    /// before it was run, [#run(Access)] must be called, so that another one can begin.
+    /// Makes [#run()] return false soon. From any thread, also from the sink. Even if a snapshot is cancelled
+    /// before it was run, [#run()] must be called, so that another one can begin.
     public void cancel() {
         cancelled = true;
     }
 
+    /// Needs no lock. After a swap, the content may be elsewhere, so the result is always false.
+    private boolean isEmpty(Database database, int slot) {
+        long word = database.words.get(slot);
+        VarHandle.acquireFence();
+        return word == 0 && swaps == null;
+    }
+
     /// Saves a slot. The lock is held for one segment at a time, or for a part of one if its values are large.
-    private void walk(KeyTable table, int slot, Runnable between) {
-        if (table.database().words.get(slot) == 0) {
-            return;
-        }
+    ///
+    /// @param database its number at the cut
+    private void walk(int database, int slot, Runnable between) {
         long position = 0;
         boolean atEnd;
         do {
             keyspace.locks().lock(slot);
             try {
-                long word = table.segmentAt(slot, position);
+                var moved = swaps;
+                var content = keyspace.database(moved == null ? database : moved.numbersNow[database]);
+                long word = SegmentedHashTable.at(content.words.get(slot), position);
                 if (word == 0) {
                     return;
                 }
-                boolean whole = handOver(table.database().number, word);
+                boolean whole = handOver(database, word);
                 position = whole ? Segment.end(word) : position;
                 atEnd = whole && position == 0;
             } finally {
@@ -156,6 +194,7 @@ public final class Snapshot {
 
     /// Passes a record of a segment to the sink, unless the sink already has it. The slot is locked.
     ///
+    /// @param database its number now
     /// @param theirs the views of the calling thread
     void handOver(int database, long word, long record, Views theirs) {
         if (isThrough(word)) {
@@ -164,8 +203,49 @@ public final class Snapshot {
         beginMarks(word);
         if (!KeyRecord.isHandedOver(record)) {
             KeyRecord.setHandedOver(record, true);
-            show(database, record, theirs, sink);
+            var moved = swaps;
+            show(moved == null ? database : moved.numbersAtCut[database], record, theirs, sink);
         }
+    }
+
+    /// Called before two databases are swapped. All slots are locked.
+    void beforeExchange(int one, int other) {
+        var before = swaps;
+        var moved = before == null ? new Swaps(keyspace.databases()) : before;
+        moved.exchange(one, other);
+        swaps = moved;
+        VarHandle.releaseFence(); // pairs with the fence in isEmpty
+    }
+
+    /// Called before a database is emptied. All slots are locked.
+    void beforeFlush(Database database) {
+        var theirs = new Views();
+        long[] leftBytes = {FLUSHED_BYTES_MAX};
+        for (int slot = 0; slot < HashSlot.COUNT && !cancelled; slot++) {
+            long root = database.words.get(slot);
+            SegmentedHashTable.forEachSegment(root, word -> {
+                if (!isThrough(word)) {
+                    Segment.forEach(word, record -> {
+                        if (!has(word, record) && tryDeduct(record, leftBytes)) {
+                            handOver(database.number, word, record, theirs);
+                        }
+                    });
+                }
+            });
+        }
+    }
+
+    /// Deducts the size of a record, or cancels the snapshot if it is larger.
+    private boolean tryDeduct(long record, long[] leftBytes) {
+        int encoding = KeyRecord.encoding(record);
+        long value = KeyRecord.valueAddress(record);
+        leftBytes[0] -= KeyRecord.bytes(record);
+        if (ExternalValues.isLargerThan(encoding, value, leftBytes[0])) {
+            cancel();
+            return false;
+        }
+        leftBytes[0] -= ExternalValues.bytes(encoding, value, Long.MAX_VALUE);
+        return true;
     }
 
     /// Marks a record, so that it is not passed to the sink. The slot is locked.

@@ -361,9 +361,7 @@ public final class ModelNode implements AutoCloseable {
 
     private void load() {
         var snapshot = new RespSnapshotEncoder(NOWHERE, MemoryCeiling.PROCESS);
-        var access = keyspace.access();
-        keyspace.cut(snapshot, () -> {}).run(access);
-        access.close();
+        keyspace.cut(snapshot, () -> {}).run();
         try (var other = empty();
                 var applier = new Applier(other.dispatch, other.keyspace)) {
             for (var piece = snapshot.take(); piece != null; piece = snapshot.take()) {

@@ -54,7 +54,7 @@ class PieceQueueTest {
             var snapshot = keyspace.cut(encoder, () -> {});
             set(keyspace, "new");
             var writer = new SnapshotFileWriter(snapshot, encoder, piece -> {}, false, bytes -> {});
-            assertThrows(IOException.class, () -> writer.run(keyspace));
+            assertThrows(IOException.class, () -> writer.run());
         } finally {
             keyspace.close();
         }

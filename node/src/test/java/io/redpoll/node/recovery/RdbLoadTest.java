@@ -278,9 +278,8 @@ class RdbLoadTest {
         var out = new ByteArrayOutputStream();
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.ALLKEYS_LRU, true, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
-            var access = keyspace.access();
             var cut = keyspace.cut(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
-            assertTrue(cut.run(access));
+            assertTrue(cut.run());
             rdb.end();
             var piece = Objects.requireNonNull(rdb.take());
             long checksum = Crc64.of(0, piece.memoryAddress(), piece.readableBytes());
@@ -365,7 +364,7 @@ class RdbLoadTest {
             access.keys().delete(Slice.of("changed"));
             take(rdb, out); // what stands before all keys
             take(rdb, out); // the beginning of the value
-            assertTrue(cut.run(keyspace.access()));
+            assertTrue(cut.run());
             takeAll(rdb, out);
             rdb.end();
             takeAll(rdb, out);

@@ -58,7 +58,7 @@ class SnapshotFileWriterTest {
                     assertTrue(told.getLast() > KEYS * VALUE_BYTES / 2, "told: " + told);
                 }
             };
-            assertTrue(new SnapshotFileWriter(cut, rdb, disk, false, told::add).run(keyspace));
+            assertTrue(new SnapshotFileWriter(cut, rdb, disk, false, told::add).run());
         }
         assertEquals(0, told.getLast());
     }

@@ -178,7 +178,7 @@ class DefragmenterTest {
             var defragmenter = defragmenter(store);
             run(defragmenter);
 
-            assertTrue(snapshot.run(store.access));
+            assertTrue(snapshot.run());
             assertTrue(defragmenter.statistics().keysMoved() > 0);
             assertEquals(
                     expected.stream().sorted().toList(), saved.stream().sorted().toList());

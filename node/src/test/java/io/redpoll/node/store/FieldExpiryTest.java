@@ -431,7 +431,7 @@ class FieldExpiryTest {
         store.nowMs += 10;
         sweep();
         assertEquals(Map.of("b", "2"), content("h"));
-        assertTrue(snapshot.run(store.access));
+        assertTrue(snapshot.run());
         assertEquals(Map.of("a", at, "b", Strings.NO_EXPIRY), seen);
     }
 

@@ -198,11 +198,7 @@ class KeyspacePropertyTest {
                 step(random, model, store, key(random, keyCount));
             }
             var complete = new boolean[1];
-            var walker = Thread.ofPlatform().start(() -> {
-                var access = store.keyspace.access();
-                complete[0] = snapshot.run(access);
-                access.close();
-            });
+            var walker = Thread.ofPlatform().start(() -> complete[0] = snapshot.run());
             for (int i = 0; i < 2000; i++) {
                 step(random, model, store, key(random, keyCount));
             }
@@ -210,6 +206,44 @@ class KeyspacePropertyTest {
             assertTrue(complete[0]);
             assertEquals(expected, new TreeMap<>(received));
             assertEquals(model.content(store.nowMs), store.content());
+        }
+    }
+
+    @RepeatedTest(10)
+    void snapshotSurvivesSwapsAndFlushesOfSingleDatabases(RepetitionInfo repetition) {
+        var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
+        int databases = 6;
+        try (var store = new TestStore()) {
+            var expected = new TreeMap<String, String>();
+            for (int i = 0; i < 3000; i++) {
+                store.database = random.nextInt(databases - 1);
+                var key = key(random, 2000);
+                store.set(key, "v" + i);
+                expected.put(store.database + key, "v" + i);
+            }
+            var received = new TreeMap<String, String>();
+            var snapshot = store.keyspace.cut(
+                    (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) ->
+                            assertNull(received.put(database + TestStore.text(key), TestStore.text(value))),
+                    () -> {});
+            Runnable change = () -> {
+                for (int i = 0; i < 20; i++) {
+                    store.database = random.nextInt(databases);
+                    store.set(key(random, 2000), "new");
+                    store.delete(key(random, 2000));
+                }
+                store.keyspace.locks().lockAll();
+                store.keyspace.exchangeLocked(random.nextInt(databases), random.nextInt(databases));
+                if (random.nextInt(4) == 0) {
+                    store.keyspace.flushLocked(random.nextInt(databases));
+                }
+                store.keyspace.locks().unlockAll();
+            };
+
+            change.run();
+            assertTrue(snapshot.run(change));
+
+            assertEquals(expected, received);
         }
     }
 }

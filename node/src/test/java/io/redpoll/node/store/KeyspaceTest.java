@@ -87,7 +87,7 @@ class KeyspaceTest {
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
         var access = other.access();
         other.cut((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
-                .run(access);
+                .run();
         access.begin(0, store.nowMs);
         access.strings().set(Slice.of("new"), Slice.of("2"), Strings.NO_EXPIRY);
         store.keyspace.swapWith(other, () -> {});
@@ -95,7 +95,7 @@ class KeyspaceTest {
         var snapshot = store.keyspace.cut(
                 (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> received.add(TestStore.text(key)),
                 () -> {});
-        assertTrue(snapshot.run(store.access));
+        assertTrue(snapshot.run());
         assertEquals(List.of("new"), received);
         other.close();
     }
@@ -109,24 +109,37 @@ class KeyspaceTest {
                 IllegalStateException.class,
                 () -> store.keyspace.cut(
                         (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {}));
-        assertTrue(snapshot.run(store.access));
+        assertTrue(snapshot.run());
         assertTrue(store.keyspace
                 .cut((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
-                .run(store.access));
+                .run());
     }
 
     @Test
-    void flushCancelsASnapshot() {
+    void flushOfAllDatabasesCancelsASnapshot() {
         store.set("a", "1");
         var received = new AtomicInteger();
         var snapshot = store.keyspace.cut(
                 (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> received.incrementAndGet(),
                 () -> {});
-        store.keyspace.flush(0, () -> {});
+        store.keyspace.flush(Keyspace.ALL, () -> {});
         store.set("a", "2");
-        assertFalse(snapshot.run(store.access));
+        assertFalse(snapshot.run());
         assertEquals(0, received.get());
         store.delete("a");
+    }
+
+    @Test
+    void flushOfALargeDatabaseCancelsASnapshot() {
+        for (int i = 0; i < 1_000; i++) {
+            store.set("k" + i, "x".repeat(10_000));
+        }
+        var snapshot =
+                store.keyspace.cut((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {});
+
+        store.keyspace.flush(0, () -> {});
+
+        assertFalse(snapshot.run());
     }
 
     @Test
