@@ -139,11 +139,12 @@ public final class PeerConnection {
             }
         }
 
+        /// A peer must wait for the reply. Earlier bytes would pass the other handlers before gRPC has added its own.
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             var received = (ByteBuf) message;
             receivedBytes += received.readableBytes();
-            if (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX) {
+            if (!hasReplied || (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX)) {
                 received.release();
                 context.close();
                 return;

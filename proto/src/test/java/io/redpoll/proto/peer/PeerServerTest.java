@@ -1,15 +1,20 @@
 package io.redpoll.proto.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.netty.buffer.Unpooled;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannelConfig;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.redpoll.proto.net.RefusalLog;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,5 +47,20 @@ class PeerServerTest {
         } finally {
             loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
         }
+    }
+
+    @Test
+    void peerThatSendsBeforeTheReplyIsClosed() {
+        var channel = new EmbeddedChannel() {
+            @Override
+            protected SocketAddress remoteAddress0() {
+                return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+            }
+        };
+        var unused = new PeerConnection(channel, right -> null, true, new PeerMemory(512 << 10), new RefusalLog());
+
+        channel.writeInbound(Unpooled.wrappedBuffer(new byte[] {'P'}));
+
+        assertFalse(channel.isOpen());
     }
 }
