@@ -129,7 +129,6 @@ public final class Transaction {
         target = GrowingBuffers.makeRoom(target, length);
         queue = target;
         int end = target.writerIndex();
-        target.ensureWritable(length); // fails if the queue is above 2 GB
         Memory.copy(address, target.memoryAddress() + end, length);
         target.writerIndex(end + length);
         bytes = end + length;

@@ -29,7 +29,7 @@ final class CommandJournaller {
     /// replicas and files need memory for all of it.
     private static final long GROUP_BYTES_MAX = 512L << 20;
 
-    /// A buffer that has just doubled, its transaction, and the journal.
+    /// A buffer that has just grown, its transaction, and the journal.
     private static final int COPIES_OF_A_RECORD = 6;
 
     private static final int PROMISE_STEP_BYTES = 1 << 20;

@@ -8,6 +8,7 @@ import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.BufferTooLongException;
+import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.charset.StandardCharsets;
@@ -476,17 +477,12 @@ public final class RdbWriter implements AutoCloseable {
             }
         }
         int size = size();
-        long wanted = size + more;
-        BufferTooLongException.check(wanted);
+        BufferTooLongException.check(size + more);
         growthCheck.accept(Math.max(more, size));
-        var held = buffer;
-        if (held == null) {
-            held = UnpooledByteBufAllocator.DEFAULT.directBuffer((int) Math.max(initialBytes, wanted));
-            buffer = held;
-        } else {
-            long doubled = Math.min(BufferTooLongException.BYTES_MAX, 2L * held.capacity());
-            held.writerIndex(size).capacity((int) Math.max(wanted, doubled));
-        }
+        var held = buffer == null
+                ? GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, (int) Math.max(initialBytes, more))
+                : GrowingBuffers.makeRoom(buffer.writerIndex(size), more);
+        buffer = held;
         base = held.memoryAddress();
         at = base + size;
         limit = base + held.capacity();

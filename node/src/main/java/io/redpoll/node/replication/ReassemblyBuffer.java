@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.store.LoadLimit;
+import io.redpoll.proto.bytes.BufferTooLongException;
+import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.ByteBuffer;
@@ -16,7 +18,8 @@ final class ReassemblyBuffer implements AutoCloseable {
     /// Somewhat more than the size of the largest record, or of the largest command of a snapshot.
     /// Under a memory limit, there must also be room for its copies in the journal and in the data.
     private static final long BYTES_MAX = Math.min(
-            Integer.MAX_VALUE - 8, MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 3);
+            BufferTooLongException.BYTES_MAX,
+            MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 3);
 
     private static final int KEPT_BYTES = 1 << 20;
 
@@ -46,9 +49,7 @@ final class ReassemblyBuffer implements AutoCloseable {
         if (size > KEPT_BYTES) {
             LoadLimit.requireReplicaRoom(size); // it is copied when the buffer grows, and when it is applied
         }
-        if (length > buffer.capacity() - size) {
-            buffer.capacity((int) Math.min(BYTES_MAX, Math.max(2L * buffer.capacity(), (long) size + length)));
-        }
+        buffer = GrowingBuffers.makeRoom(buffer, length);
         buffer.writerIndex(size + length);
         return buffer.internalNioBuffer(size, length);
     }

@@ -7,8 +7,7 @@ import io.redpoll.proto.bytes.GrowingBuffers;
 final class IncompleteRequest {
     private IncompleteRequest() {}
 
-    /// Adds bytes that were received. The buffer grows by half its size, so that a large request is copied only a few
-    /// times.
+    /// Adds bytes that were received.
     ///
     /// @param received the new bytes; this method releases them
     /// @return the buffer to use from now on

@@ -401,6 +401,20 @@ class LimitedProcessTest {
         }
     }
 
+    /// Otherwise the next commands could fill that room without a check.
+    @Test
+    void largeReplyBufferHasLittleSpareRoom() throws IOException {
+        client.ask("SADD set " + "x".repeat(10_000));
+        var slow = connect();
+        var id = slow.ask("CLIENT ID").substring(1);
+
+        slow.send("SRANDMEMBER set -1100");
+
+        Await.until("the reply waits", () -> field(client.ask("CLIENT LIST ID " + id), "omem") > 0);
+        var line = client.ask("CLIENT LIST ID " + id);
+        assertTrue(field(line, "tot-mem") < 13_000_000, line);
+    }
+
     private static String quoted(String hex) {
         return '"' + HexFormat.of().withPrefix("\\x").formatHex(HexFormat.of().parseHex(hex)) + '"';
     }

@@ -60,6 +60,8 @@ public final class NodeProgram {
                 cache,
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
+                "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                "-Dio.netty.tryReflectionSetAccessible=true",
                 "-cp",
                 classPath,
                 Main.class.getName(),

@@ -3,15 +3,27 @@ package io.redpoll.proto.bytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.proto.process.MemoryCeiling;
 
 /// Direct buffers that grow while they are filled.
 ///
 /// A pooled buffer is copied each time that it grows, which takes an event loop 50 ms for 16 MB. Large buffers are
 /// therefore not taken from a pool: the system's allocator enlarges them by moving their pages instead of their bytes.
+///
+/// The [MemoryCeiling] sees only resident pages, and owners ask it only when their buffer grows. So under a memory
+/// limit, a large buffer grows in small steps, and all of it is resident from the start.
 public final class GrowingBuffers {
     /// From this size on, buffers are not pooled. `bin/launch` tells the system's allocator to use whole pages from the
     /// same size on (`MALLOC_MMAP_THRESHOLD_`).
     private static final int LARGE_BYTES = 1 << 20;
+
+    private static final boolean IS_LIMITED = MemoryCeiling.LIMIT_BYTES > 0;
+
+    /// The most capacity that a buffer gets beyond what is needed.
+    private static final long SPARE_BYTES_MAX =
+            IS_LIMITED ? Math.clamp(MemoryCeiling.LIMIT_BYTES / 256, LARGE_BYTES, 4 << 20) : Integer.MAX_VALUE;
+
+    private static final int PAGE_BYTES = 4096;
 
     private GrowingBuffers() {}
 
@@ -19,30 +31,45 @@ public final class GrowingBuffers {
     ///
     /// @param pool the allocator to use if the buffer is small
     public static ByteBuf allocate(ByteBufAllocator pool, int capacity) {
-        return (capacity < LARGE_BYTES ? pool : UnpooledByteBufAllocator.DEFAULT).directBuffer(capacity);
+        return capacity < LARGE_BYTES
+                ? pool.directBuffer(capacity)
+                : populate(UnpooledByteBufAllocator.DEFAULT.directBuffer(capacity), 0);
     }
 
-    /// Makes room for `bytes` more bytes after the writer index. The buffer grows by half its size, so that a large
-    /// buffer is copied only a few times.
+    /// Makes room for `bytes` more bytes after the writer index, and keeps those between the reader and the writer
+    /// index. A small buffer doubles, and a large one grows by up to half its size.
     ///
-    /// @return the buffer to use from now on, as for [#enlarge(ByteBuf, int)]
-    public static ByteBuf makeRoom(ByteBuf buffer, int bytes) {
-        long needed = (long) buffer.writerIndex() + bytes;
+    /// @return the buffer to use from now on; if it is another one, the given one was released
+    /// @throws BufferTooLongException before anything has changed
+    public static ByteBuf makeRoom(ByteBuf buffer, long bytes) {
+        long needed = buffer.writerIndex() + bytes;
         if (needed <= buffer.capacity()) {
             return buffer;
         }
-        return enlarge(buffer, (int) Math.min(buffer.maxCapacity(), Math.max(needed, buffer.capacity() * 3L / 2)));
+        BufferTooLongException.check(needed);
+        long size = buffer.writerIndex();
+        long preferred = Math.min(size + (size < LARGE_BYTES ? size : size / 2), BufferTooLongException.BYTES_MAX);
+        return enlarge(buffer, (int) Math.clamp(preferred, needed, needed + SPARE_BYTES_MAX));
     }
 
-    /// Enlarges a buffer; keeps the bytes between its reader and writer index.
-    ///
-    /// @return the buffer to use from now on; if it is another one, the given one was released
-    public static ByteBuf enlarge(ByteBuf buffer, int capacity) {
-        if (capacity < LARGE_BYTES || buffer.alloc() == UnpooledByteBufAllocator.DEFAULT) {
+    private static ByteBuf enlarge(ByteBuf buffer, int capacity) {
+        if (capacity < LARGE_BYTES) {
             return buffer.capacity(capacity);
         }
-        var larger = UnpooledByteBufAllocator.DEFAULT.directBuffer(capacity).writeBytes(buffer);
+        if (buffer.alloc() == UnpooledByteBufAllocator.DEFAULT) {
+            int before = buffer.capacity();
+            return populate(buffer.capacity(capacity), before);
+        }
+        var larger = allocate(buffer.alloc(), capacity).writeBytes(buffer);
         buffer.release();
         return larger;
+    }
+
+    /// Makes the unused pages from an index on resident.
+    private static ByteBuf populate(ByteBuf buffer, int from) {
+        for (long at = from; IS_LIMITED && at < buffer.capacity(); at += PAGE_BYTES) {
+            buffer.setByte((int) at, 0);
+        }
+        return buffer;
     }
 }

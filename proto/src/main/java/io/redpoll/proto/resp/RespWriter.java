@@ -528,14 +528,12 @@ public final class RespWriter {
             }
         }
         int size = size();
-        long wanted = size + bytes;
-        BufferTooLongException.check(wanted);
-        int capacity = (int) Math.max(wanted, Math.min(2L * size, BufferTooLongException.BYTES_MAX));
+        BufferTooLongException.check(size + bytes);
         var old = buffer;
         use(
                 old == null
-                        ? GrowingBuffers.allocate(allocator, Math.max(INITIAL_BYTES, capacity))
-                        : GrowingBuffers.enlarge(old.writerIndex(size), capacity),
+                        ? GrowingBuffers.allocate(allocator, (int) Math.max(INITIAL_BYTES, bytes))
+                        : GrowingBuffers.makeRoom(old.writerIndex(size), bytes),
                 size);
     }
 
