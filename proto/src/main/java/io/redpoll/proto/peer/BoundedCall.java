@@ -45,7 +45,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// This much is part of the charge for the call, so that heartbeats and acknowledgements always fit.
     private static final int PREPAID_BYTES = 2 << 10;
 
-    /// From this size on, gRPC reports when it has sent a reply.
+    /// From this size on, gRPC reports when it has sent a reply. [UnsentFrames] charges smaller ones.
     private static final int LARGE_REPLY_BYTES = 32 << 10;
 
     /// How long a request waits for others to release their memory.
@@ -70,7 +70,8 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     private final ServerCall<InputStream, R> call;
     private final boolean isReplication;
     private final ServerCall.Listener<Q> service;
-    /// The size of the large or last replies that wait in buffers; negative after the call.
+
+    /// The size of the large replies that wait in buffers; negative after the call.
     private final AtomicLong replyBytes = new AtomicLong();
 
     private long requestBytes;
@@ -198,9 +199,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         public void sendMessage(R reply) {
             // The replication service limits its buffers itself.
             int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
-            boolean isReleasedSoon =
-                    bytes >= LARGE_REPLY_BYTES || method.getType().serverSendsOneMessage();
-            if (bytes > PREPAID_BYTES && isReleasedSoon && replyBytes.getAndAdd(bytes) >= 0) {
+            if (bytes >= LARGE_REPLY_BYTES && replyBytes.getAndAdd(bytes) >= 0) {
                 usage.charge(0, bytes);
                 if (usage.isClosed()) {
                     return;

@@ -3,6 +3,8 @@ package io.redpoll.proto.peer;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.DefaultByteBufHolder;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,24 @@ class UnsentFramesTest {
         }
 
         assertTrue(usage.isClosed());
+    }
+
+    @Test
+    void connectionIsClosedIfTooManyBytesWait() {
+        for (int i = 0; i < 200; i++) {
+            channel.write(new DefaultByteBufHolder(Unpooled.wrappedBuffer(new byte[30_000])));
+        }
+
+        assertTrue(usage.isClosed());
+    }
+
+    @Test
+    void sentBytesAreNotCharged() {
+        for (int i = 0; i < 200; i++) {
+            channel.writeAndFlush(new DefaultByteBufHolder(Unpooled.wrappedBuffer(new byte[30_000])));
+        }
+
+        assertFalse(usage.isClosed());
     }
 
     @Test
