@@ -412,6 +412,8 @@ public final class LuaTable {
         run.charge(OBJECT_BYTES + bytes - bytes());
         var oldArray = array;
         var oldNodes = nodes;
+        var oldFollowing = following;
+        int oldLastFree = lastFree;
         if (arrayCount != oldArray.length) {
             array = Arrays.copyOf(oldArray, arrayCount);
         }
@@ -425,7 +427,19 @@ public final class LuaTable {
             Arrays.fill(following, -1);
             lastFree = 1 << bits;
         }
-        for (int i = arrayCount; i < oldArray.length; i++) {
+        try {
+            moveEntries(run, oldArray, oldNodes);
+        } catch (LuaStopped stopped) { // a library keeps its tables
+            array = oldArray;
+            nodes = oldNodes;
+            following = oldFollowing;
+            lastFree = oldLastFree;
+            throw stopped;
+        }
+    }
+
+    private void moveEntries(LuaRun run, @Nullable Object[] oldArray, @Nullable Object[] oldNodes) {
+        for (int i = array.length; i < oldArray.length; i++) {
             if (oldArray[i] != null) {
                 setSlot(slotForMoved(run, Double.valueOf(i + 1)), oldArray[i]);
             }
@@ -444,6 +458,7 @@ public final class LuaTable {
     }
 
     private int slotForMoved(LuaRun run, Object key) {
+        run.checkpoint(); // a script can choose keys that all collide in the new table
         int slot = slotOf(key);
         return slot >= 0 ? slot : enter(run, key);
     }

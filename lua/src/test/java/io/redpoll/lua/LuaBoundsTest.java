@@ -52,6 +52,23 @@ final class LuaBoundsTest {
         Stopping.assertStopped(run, source);
     }
 
+    /// With keys that collide, one rehash can take minutes.
+    @Test
+    void rehashIsStoppedAndKeepsTheEntries() {
+        var run = Scripts.run();
+        var table = new LuaTable();
+        for (int i = 0; i < 64; i++) {
+            table.setSlot(table.slotFor(run, i + 0.5), true);
+        }
+        run.stop();
+
+        assertThrows(LuaStopped.class, () -> table.slotFor(run, -0.5));
+
+        for (int i = 0; i < 64; i++) {
+            assertEquals(true, table.valueAt(table.slotOf(i + 0.5)));
+        }
+    }
+
     /// A short function is compiled on the way down, and a long one is not.
     @ParameterizedTest
     @Timeout(20)
