@@ -8,10 +8,12 @@ import io.redpoll.node.recovery.ShutdownRewrite;
 import io.redpoll.node.replication.ShutdownCatchUp;
 import io.redpoll.node.replication.ShutdownFailover;
 import io.redpoll.node.server.Shutdown;
+import io.redpoll.node.store.SlotLocks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.logging.Level;
@@ -37,6 +39,7 @@ final class GracefulShutdown implements Shutdown {
     private final Pauses pauses;
     private final ShutdownCatchUp lastWrites;
     private final Saver saver;
+    private final SlotLocks locks;
     private final Node node;
 
     private volatile Runnable onEnd = () -> {};
@@ -54,6 +57,7 @@ final class GracefulShutdown implements Shutdown {
             Pauses pauses,
             ShutdownCatchUp lastWrites,
             Saver saver,
+            SlotLocks locks,
             Node node) {
         this.state = state;
         this.firstRewrite = firstRewrite;
@@ -61,6 +65,7 @@ final class GracefulShutdown implements Shutdown {
         this.pauses = pauses;
         this.lastWrites = lastWrites;
         this.saver = saver;
+        this.locks = locks;
         this.node = node;
     }
 
@@ -109,47 +114,59 @@ final class GracefulShutdown implements Shutdown {
             exit(); // data that is only partly loaded must not replace the file
             return;
         }
-        if (!awaitFirstRewrite(force) || !leaveShard(now)) {
+        if (!await(CompletableFuture.supplyAsync(() -> prepare(saving, now, force), inThread("preparing")))) {
             refuse();
             return;
-        }
-        boolean saves = saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesByItself());
-        if (saves && pauseWrites()) {
-            LOG.log(Level.INFO, "Saving the final RDB snapshot before exiting.");
-            if (!saver.saveLast() && !force) {
-                LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
-                lastWrites.resume();
-                refuse();
-                return;
-            }
         }
         onEnd.run();
         closeNode();
         exit();
     }
 
-    /// Waits for the commands in progress, because a write after the snapshot would be lost.
-    ///
-    /// @return false if one of them does not end, and the operator accepts a shutdown without a snapshot
-    private boolean pauseWrites() {
-        var paused = lastWrites.pause();
-        while (!paused.thenApply(_ -> true)
-                .completeOnTimeout(false, CLOSE_SECONDS_MAX, TimeUnit.SECONDS)
-                .join()) {
-            if (mayGiveUpSaving) {
-                LOG.log(Level.WARNING, "A command does not end. Exiting without the final RDB snapshot");
+    /// Returns whether the process may end.
+    private boolean prepare(Saving saving, boolean now, boolean force) {
+        if (!awaitFirstRewrite(force) || !leaveShard(now)) {
+            return false;
+        }
+        if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesByItself())) {
+            lastWrites.pause().join(); // a write after the snapshot would be lost
+            LOG.log(Level.INFO, "Saving the final RDB snapshot before exiting.");
+            if (!saver.saveLast() && !force) {
+                LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
+                lastWrites.resume();
                 return false;
             }
-            LOG.log(Level.WARNING, "The final RDB snapshot waits for a command. SHUTDOWN NOSAVE exits without it");
         }
         return true;
+    }
+
+    /// Waits for [#prepare]. Any of its steps may need the lock of a command that never ends. The result is then true
+    /// if the operator accepts a shutdown without a snapshot.
+    private boolean await(CompletableFuture<Boolean> prepared) {
+        var unlocked = CompletableFuture.runAsync(locks::passAll, inThread("pausing"));
+        while (!prepared.thenApply(_ -> true)
+                .completeOnTimeout(false, CLOSE_SECONDS_MAX, TimeUnit.SECONDS)
+                .join()) {
+            if (unlocked.isDone()) {
+                unlocked = CompletableFuture.runAsync(locks::passAll, inThread("pausing"));
+            } else if (mayGiveUpSaving) {
+                LOG.log(Level.WARNING, "A command does not end. Exiting without the final snapshot");
+                return true;
+            } else {
+                LOG.log(Level.WARNING, "The shutdown waits for a command. SHUTDOWN NOSAVE exits without a snapshot");
+            }
+        }
+        return prepared.join();
+    }
+
+    private static Executor inThread(String name) {
+        return Thread.ofPlatform().name(name).daemon()::start;
     }
 
     /// Most commands cannot be stopped, and some take hours. The threads that wait for their locks would not end
     /// either.
     private void closeNode() {
-        var closed = CompletableFuture.runAsync(
-                node::close, Thread.ofPlatform().name("closing").daemon()::start);
+        var closed = CompletableFuture.runAsync(node::close, inThread("closing"));
         try {
             closed.get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
         } catch (TimeoutException | ExecutionException | InterruptedException e) {

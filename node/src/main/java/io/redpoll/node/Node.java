@@ -281,6 +281,7 @@ public final class Node implements AutoCloseable {
                 dispatch.pauses(),
                 new ShutdownCatchUp(member, dispatch.pauses(), shutdownSeconds),
                 persistence.saver(),
+                dispatch.keyspace().locks(),
                 this);
         health = new NodeHealth(state, member, shutdown, loops);
         var replicaBroadcast = new ReplicaBroadcast(member);

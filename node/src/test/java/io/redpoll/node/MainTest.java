@@ -163,6 +163,23 @@ class MainTest {
     }
 
     @Test
+    void shutdownNosaveEndsAFirstRewriteThatWaitsForAScript() throws IOException {
+        try (var node = new NodeProcess(directory, "--busy-reply-threshold", "10");
+                var slow = new RespClient(node.port);
+                var peer = new RespClient(node.port)) {
+            slow.sendInline("MULTI\r\nCONFIG SET appendonly yes\r\n"
+                    + "EVAL \"redis.call('SET', 'k', 1) while true do end\" 0\r\nEXEC");
+            Await.until("the script runs", () -> peer.ask("GET k").startsWith("-BUSY"));
+
+            peer.send("SHUTDOWN NOSAVE");
+
+            assertTrue(node.awaitEnd(40_000), node.log());
+            assertTrue(node.log().contains("Writing initial AOF"), node.log());
+            assertEquals(0, node.exitCode());
+        }
+    }
+
+    @Test
     void aServerStartsWithoutItsPidFileAndStaysIfItCannotSave() throws IOException {
         try (var node = new NodeProcess(directory, "--pidfile", "/not/there/x.pid", "--save", "100 1");
                 var peer = new RespClient(node.port)) {
