@@ -124,10 +124,12 @@ public final class CommandMemory {
     }
 
     /// Like [#require(long)], for each element of a temporary result. A small result always fits.
-    public void requireForResult(long bytes) {
+    ///
+    /// @param laterBytes what is needed to complete the result; not reserved, because that measures the process
+    public void requireForResult(long bytes, long laterBytes) {
         resultBytes += ARGUMENT_BYTES + bytes;
         if (call.mustRun()) {
-            awaitRoom(bytes);
+            awaitRoom(bytes + laterBytes);
         } else if (resultBytes > UNRESERVED_BYTES_MAX) {
             if (!LargeResults.OF_PROCESS.mayGrow()) {
                 throw CommandException.NEEDS_TOO_MUCH;
@@ -137,7 +139,7 @@ public final class CommandMemory {
                 LargeResults.OF_PROCESS.begin();
             }
             step.close();
-            require(bytes);
+            require(bytes + laterBytes);
             reserveStep(bytes);
         }
     }

@@ -402,8 +402,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
-    public void building(long bytes) {
-        call.memory().awaitRoom(bytes);
+    public void building(long bytes, long laterBytes) {
+        call.memory().awaitRoom(bytes + laterBytes);
     }
 
     @Override

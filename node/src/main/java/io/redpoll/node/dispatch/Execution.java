@@ -273,9 +273,9 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
-    public void building(long bytes) {
+    public void building(long bytes, long laterBytes) {
         if (running != null && access.changes() == 0) {
-            running.memory().requireForResult(bytes);
+            running.memory().requireForResult(bytes, laterBytes);
         }
     }
 

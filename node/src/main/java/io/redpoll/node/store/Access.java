@@ -472,9 +472,9 @@ public final class Access {
         listener.copying(bytes);
     }
 
-    /// See [KeyChangeListener#building(long)].
-    void building(long bytes) {
-        listener.building(bytes);
+    /// See [KeyChangeListener#building(long, long)].
+    void building(long bytes, long laterBytes) {
+        listener.building(bytes, laterBytes);
     }
 
     /// Whether a read may now remove an expired key, or cache a result: see [#reaping(boolean)].

@@ -52,7 +52,7 @@ final class FieldExpiry implements FieldNames {
                 long othersMs = collect(segmentAt(home, position));
                 if (count > 0) {
                     long bytes = key.length() + nameBytes;
-                    access.building(reportedBytes + 2 * bytes);
+                    access.building(2 * bytes, reportedBytes);
                     if (max != ALL && !Access.hasRoomToReport(bytes)) {
                         break;
                     }

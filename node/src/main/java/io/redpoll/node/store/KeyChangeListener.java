@@ -55,8 +55,9 @@ public interface KeyChangeListener {
 
     /// Called before a temporary result gets another element. May throw to stop the command.
     ///
-    /// @param bytes the memory that the result needs to be completed with that element
-    default void building(long bytes) {}
+    /// @param bytes the memory of that element
+    /// @param laterBytes the memory that is needed in addition to complete the result
+    default void building(long bytes, long laterBytes) {}
 
     /// Like [#removed(int, Slice, Removal)], but for expired fields of a hash.
     ///

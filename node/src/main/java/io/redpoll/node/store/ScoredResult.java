@@ -57,7 +57,7 @@ public final class ScoredResult implements AutoCloseable {
 
     /// Sets the score of a member, which is added if it is new.
     public void put(Slice name, double score) {
-        access.building(name.length() + SORTED_BYTES_PER_MEMBER * count());
+        access.building(name.length(), SORTED_BYTES_PER_MEMBER * count());
         members.note(name, score);
     }
 

@@ -40,7 +40,7 @@ public final class SetBuilder implements AutoCloseable {
         if (members.find(name) != 0) {
             return false;
         }
-        access.building(name.length());
+        access.building(name.length(), 0);
         nameBytes += name.length();
         members.add(name, 0, 0);
         return true;
