@@ -294,7 +294,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         runPending();
-        if (pending != null) {
+        if (pending != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
             sessions.budget().buffersGrew(session, readBytes);
         }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
@@ -336,7 +336,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             requests.shrink();
         }
         keep(buffer);
-        if (!awaitsTask || session.reply().size() == 0) {
+        int replyBytes = session.reply().size();
+        if (!awaitsTask || replyBytes == 0 || replyBytes > UNCOUNTED_REPLY_BYTES_MAX) {
             flushOrDefer();
         }
     }
@@ -483,9 +484,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void flushOrDefer() {
         if (session.isClosing() || session.isWaiting() || !gate.followsStream(session)) {
             flush();
-        } else if (!isDeferred) {
+            return;
+        }
+        if (!isDeferred) {
             isDeferred = true;
             deferred.add(this, (SingleThreadEventLoop) channel.eventLoop());
+        }
+        if (session.reply().size() > UNCOUNTED_REPLY_BYTES_MAX) {
+            sessions.budget().buffersGrew(session, session.reply().capacity());
         }
     }
 

@@ -415,6 +415,22 @@ class LimitedProcessTest {
         assertTrue(field(line, "tot-mem") < 13_000_000, line);
     }
 
+    @Test
+    void repliesBeforeATransactionDoNotPileUp() throws IOException {
+        client.ask("SETRANGE large 500000 x");
+        for (int i = 0; i < 600; i++) {
+            connect().ask("PING");
+        }
+        node.signal("STOP"); // so that the event loop finds all requests at once
+        for (var other : others) {
+            other.sendInline("GET large\r\nMULTI\r\nEXEC");
+        }
+
+        node.signal("CONT");
+
+        Await.info(client, "commandstats", "cmdstat_get:calls=600,");
+    }
+
     private static String quoted(String hex) {
         return '"' + HexFormat.of().withPrefix("\\x").formatHex(HexFormat.of().parseHex(hex)) + '"';
     }
