@@ -135,12 +135,12 @@ public final class DumpCommands implements Family {
                 replace = true;
             } else if (options.is("ABSTTL")) {
                 isAbsolute = true;
-            } else if (options.is("IDLETIME") && options.has(1)) {
+            } else if (options.is("IDLETIME") && options.has(1) && frequency < 0) {
                 idleSeconds = options.number();
                 if (idleSeconds < 0) {
                     throw CommandException.INVALID_IDLETIME;
                 }
-            } else if (options.is("FREQ") && options.has(1)) {
+            } else if (options.is("FREQ") && options.has(1) && idleSeconds < 0) {
                 long given = options.number();
                 if (given < 0 || given > 255) {
                     throw CommandException.INVALID_FREQ;

@@ -49,6 +49,10 @@ class DumpCommandsTest {
                 < -ERR Invalid IDLETIME value, must be >= 0
                 > RESTORE k 0 x FREQ 256
                 < -ERR Invalid FREQ value, must be >= 0 and <= 255
+                > RESTORE k 0 x IDLETIME 1 FREQ 1
+                < -ERR syntax error
+                > RESTORE k 0 x FREQ 1 IDLETIME 1
+                < -ERR syntax error
                 > RESTORE k 0 x NOW
                 < -ERR syntax error
                 > SET k v
