@@ -106,7 +106,7 @@ final class KeyWait implements Waiting {
         var delayMs = awaited.nextRetryMs();
         if (delayMs != null && session.waiting() == this) {
             if (delayMs.getAsLong() <= 0) {
-                waits.queues(this).forEach(home::retry);
+                waits.queues(this).forEach(waits::retry); // as tasks, because there may be thousands
             }
             scheduleRetry();
         }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// A standby thread runs the loop meanwhile, with a second dispatcher. Each dispatcher has one instance.
 ///
 /// The standby thread cannot hand the loop off again. It sends scripts and transactions to worker threads, and holds
-/// slow transactions with a connection command back.
+/// transactions with a connection command back.
 final class LoopHandoff {
     private final DispatchContext shared;
     private final HeldSlots held;

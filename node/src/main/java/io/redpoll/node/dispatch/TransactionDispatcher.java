@@ -117,8 +117,8 @@ final class TransactionDispatcher {
             throw OffloadException.INSTANCE;
         }
         boolean isMovable = session.mayMove();
-        if (isMovable && dispatcher.handoff().isStandby() && !transaction.needsConnection()) {
-            throw OffloadException.INSTANCE; // it may take longer than estimated
+        if (isMovable && dispatcher.handoff().isStandby()) {
+            leaveLoop(transaction); // it may take longer than estimated
         }
         if (isMovable && STEPS_OF_AN_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
             leaveLoop(transaction); // first, because it takes long to read as many commands
