@@ -7,6 +7,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Waiting;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
@@ -14,6 +15,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +33,13 @@ final class Workers implements AutoCloseable {
 
     private static final int ABANDONED_BYTES_MAX = 8 << 20;
 
+    /// With more bytes of replies that wait for their event loops, and little free memory, no further command begins.
+    private static final int UNDELIVERED_BYTES_MAX = 2 << 20;
+
+    private static final long DELIVERY_POLL_NS = 1_000_000;
+
     private final LongCommands longCommands;
+    private final AtomicLong undeliveredBytes = new AtomicLong();
     private final ThreadLocal<OffloadedSession> standIns;
     private final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
     private final ExecutorService threads = new ThreadPoolExecutor(
@@ -105,6 +114,7 @@ final class Workers implements AutoCloseable {
 
         @Override
         public void run() {
+            awaitDelivery();
             var stay = longCommands.begin(command.looksElsewhere);
             OffloadedSession.Reply reply = null;
             try {
@@ -139,10 +149,24 @@ final class Workers implements AutoCloseable {
         }
     }
 
+    /// A reply counts towards the limits of its client only when it has reached the event loop, which may be busy.
+    private void awaitDelivery() {
+        while (undeliveredBytes.get() > UNDELIVERED_BYTES_MAX
+                && MemoryCeiling.PROCESS.isNear()
+                && !threads.isShutdown()) {
+            LockSupport.parkNanos(DELIVERY_POLL_NS);
+        }
+    }
+
     /// @param reply null if the command did not run, or failed because of a bug in the server
-    private static void deliver(OffloadedSession.@Nullable Reply reply, Turn turn) {
+    private void deliver(OffloadedSession.@Nullable Reply reply, Turn turn) {
+        int bytes = reply == null || reply.bytes() == null ? 0 : reply.bytes().capacity();
+        undeliveredBytes.addAndGet(bytes);
         try {
-            turn.session.connection().execute(() -> turn.end(reply));
+            turn.session.connection().execute(() -> {
+                undeliveredBytes.addAndGet(-bytes);
+                turn.end(reply);
+            });
         } catch (RejectedExecutionException closed) {
             release(reply); // the node is shutting down
         }
