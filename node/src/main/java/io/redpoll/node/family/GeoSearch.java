@@ -197,7 +197,7 @@ final class GeoSearch {
         if (size < CORNERS_MIN || size > (call.count() - index - 1) / 2) {
             throw TOO_FEW_VERTICES;
         }
-        if (size > CORNERS_MAX && !call.isFromServer()) {
+        if (size > CORNERS_MAX && !call.mustRun()) {
             throw TOO_MANY_VERTICES;
         }
         var places = new double[(int) (2 * size)];

@@ -275,8 +275,11 @@ public final class FunctionCommands implements Family {
         if (call.data().isLoading()) {
             return LibraryLoader.loadOrKeepText(text, scripts.engine(), functions);
         }
+        if (call.mustRun()) {
+            return LibraryLoader.loadAccepted(text, scripts.engine());
+        }
         return call.isFromServer()
-                ? LibraryLoader.loadAccepted(text, scripts.engine())
+                ? LibraryLoader.loadMigrated(text, scripts.engine(), timer)
                 : LibraryLoader.load(text, scripts.engine(), memoryMax.getAsLong(), timer);
     }
 

@@ -32,6 +32,9 @@ final class LibraryLoader {
     /// The time limit for loading a library, as in Redis (functions.c).
     private static final long LOAD_MS_MAX = 500;
 
+    /// The source of a slot migration has loaded the library within that limit, but this machine may be busy.
+    private static final long MIGRATED_LOAD_MS_MAX = 20 * LOAD_MS_MAX;
+
     /// More than the heap, because a table may take only a fifth of what a run counts for it.
     private static final long ACCEPTED_BYTES_MAX = 5 * Runtime.getRuntime().maxMemory();
 
@@ -44,14 +47,21 @@ final class LibraryLoader {
     private static final String REGISTER = "redis.register_function";
 
     private final Map<String, FunctionLibrary.Function> functions = new LinkedHashMap<>();
-    private final long entryBytesMax;
+
+    /// Whether another server, or this one before a restart, has accepted the library.
+    private final boolean isAccepted;
+
+    /// Null without a time limit.
+    private final @Nullable ScheduledExecutorService timer;
+
     private boolean isOpen = true;
 
     /// The heap memory of the registered functions' entries, with their names and descriptions.
     private long entryBytes;
 
-    private LibraryLoader(long entryBytesMax) {
-        this.entryBytesMax = entryBytesMax;
+    private LibraryLoader(boolean isAccepted, @Nullable ScheduledExecutorService timer) {
+        this.isAccepted = isAccepted;
+        this.timer = timer;
     }
 
     /// Loads a library that a master has accepted. It has no time limit, because a busy machine must not make a node
@@ -59,8 +69,12 @@ final class LibraryLoader {
     ///
     /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH] if the heap is full
     static FunctionLibrary loadAccepted(LuaString text, ScriptEngine engine) {
-        AcceptedLibraryQuota.requireRoom(text.length());
-        return load(text, engine, ACCEPTED_BYTES_MAX, null);
+        return new LibraryLoader(true, null).load(text, engine, ACCEPTED_BYTES_MAX);
+    }
+
+    /// Like [#loadAccepted], with a generous time limit, because a slot migration can be refused.
+    static FunctionLibrary loadMigrated(LuaString text, ScriptEngine engine, ScheduledExecutorService timer) {
+        return new LibraryLoader(true, timer).load(text, engine, ACCEPTED_BYTES_MAX);
     }
 
     /// Like [#loadAccepted], but if the heap is full, the result has no functions and only keeps the text.
@@ -80,14 +94,10 @@ final class LibraryLoader {
         return textOnly(text);
     }
 
-    /// @param timer stops the library's code if loading takes too long; null only for [#loadAccepted]
+    /// @param timer stops the library's code if loading takes too long
     /// @throws CommandException if the text is not a library
-    static FunctionLibrary load(
-            LuaString text, ScriptEngine engine, long memoryMax, @Nullable ScheduledExecutorService timer) {
-        int end = firstLineEnd(text);
-        var name = nameIn(text, end);
-        var loader = new LibraryLoader(timer == null ? Long.MAX_VALUE : Functions.HEAP_BYTES_MAX);
-        return loader.load(name, text, text.substring(end, text.length()), engine, memoryMax, timer);
+    static FunctionLibrary load(LuaString text, ScriptEngine engine, long memoryMax, ScheduledExecutorService timer) {
+        return new LibraryLoader(false, timer).load(text, engine, memoryMax);
     }
 
     private static FunctionLibrary textOnly(LuaString text) {
@@ -148,27 +158,27 @@ final class LibraryLoader {
         return isQuoted ? word.substring(1, word.length() - 1) : word;
     }
 
-    private FunctionLibrary load(
-            String name,
-            LuaString text,
-            LuaString body,
-            ScriptEngine engine,
-            long memoryMax,
-            @Nullable ScheduledExecutorService timer) {
+    private FunctionLibrary load(LuaString text, ScriptEngine engine, long memoryMax) {
+        if (isAccepted) {
+            AcceptedLibraryQuota.requireRoom(text.length());
+        }
+        int bodyStart = firstLineEnd(text);
+        var name = nameIn(text, bodyStart);
         LuaCode code;
         try {
-            code = ScriptQuota.compile(body, "@user_function", timer == null);
+            code = ScriptQuota.compile(text.substring(bodyStart, text.length()), "@user_function", isAccepted);
         } catch (LuaSyntaxError error) {
             throw CommandException.error("Error compiling function: " + error.text());
         }
         var run = engine.loadingRun(memoryMax, new HostFunction(this::register));
         var accepted = new AcceptedLibraryQuota();
-        if (timer == null) {
+        if (isAccepted) {
             run.limitBy(accepted, 0);
         } else {
             engine.quota.begin(run);
         }
-        var end = timer == null ? null : timer.schedule(run::stop, LOAD_MS_MAX, TimeUnit.MILLISECONDS);
+        long limitMs = isAccepted ? MIGRATED_LOAD_MS_MAX : LOAD_MS_MAX;
+        var end = timer == null ? null : timer.schedule(run::stop, limitMs, TimeUnit.MILLISECONDS);
         try {
             run.call(run.load(code));
         } catch (LuaError error) {
@@ -269,7 +279,7 @@ final class LibraryLoader {
             HostCall call, LuaString name, LuaFunction body, ScriptFlags flags, @Nullable LuaString description) {
         // A name is also kept in lower case, and a description may need two bytes for each character.
         long bytes = ENTRY_HEAP_BYTES + 2L * name.length() + (description == null ? 0 : 2L * description.length());
-        if (entryBytes + bytes > entryBytesMax) {
+        if (!isAccepted && entryBytes + bytes > Functions.HEAP_BYTES_MAX) {
             throw raise(call, "the functions' names and descriptions take too much memory");
         }
         call.run().charge(bytes);

@@ -210,6 +210,19 @@ class SlotReceiverTest {
     }
 
     @Test
+    void endlessLibraryIsRefused() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+
+            begin(cluster, channel, answers).onNext(commands("FUNCTION LOAD #!lua\tname=a\nwhile\ttrue\tdo\tend"));
+
+            assertEquals("ERR Error registering functions: FUNCTION LOAD timeout", refusal(answers));
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
     void openTransfersAreLimited() throws Exception {
         try (var cluster = new TwoMasterCluster()) {
             var answers = new LinkedBlockingQueue<SlotsReceived>();
