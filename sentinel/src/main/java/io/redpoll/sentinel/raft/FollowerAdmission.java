@@ -34,8 +34,9 @@ final class FollowerAdmission {
     /// The heap for an entry until it is applied, without its bytes.
     private static final int UNAPPLIED_ENTRY_BYTES = 384;
 
-    /// Ratis has a map for each term. It keeps the place of a replaced entry as long as any entry of that term exists.
-    private static final int TERM_BYTES = 640;
+    /// Ratis has a segment and a map for each term. It keeps the place of a replaced entry as long as any entry of
+    /// that term exists.
+    private static final int TERM_BYTES = 1200;
 
     private static final int REPLACED_ENTRY_BYTES = 40;
 
@@ -75,7 +76,9 @@ final class FollowerAdmission {
             return server.appendEntries(request);
         }
         checkEntries(request);
-        if (!hasRoomFor(request.getEntriesList())) {
+        long replacedFrom = firstConflict(request.getEntriesList());
+        long replacedCount = Math.max(0, division().getRaftLog().getNextIndex() - replacedFrom);
+        if (!hasRoomFor(request.getEntriesList(), replacedCount)) {
             if (request.hasPreviousLog()) {
                 // The leader repeats the request, and sends no heartbeats meanwhile.
                 server.appendEntries(request.toBuilder().clearEntries().build());
@@ -84,10 +87,9 @@ final class FollowerAdmission {
         }
         var reply = server.appendEntries(request);
         if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
-            int replaced = replacedCount(request.getEntriesList());
-            if (replaced > 0) {
-                memberLists.add(REPLACED_ENTRY_BYTES * replaced);
-                unappliedBytes.tailMap(request.getEntries(0).getIndex()).clear();
+            if (replacedCount > 0) {
+                memberLists.add(Math.toIntExact(REPLACED_ENTRY_BYTES * replacedCount));
+                unappliedBytes.tailMap(replacedFrom).clear();
             }
             request.getEntriesList().forEach(this::charge);
         }
@@ -132,30 +134,37 @@ final class FollowerAdmission {
         RaftMessages.checkMembers(members.getOldPeersList(), members.getPeersList());
     }
 
-    /// Only earlier entries count, so that a new leader can always replace entries that were never committed.
-    private boolean hasRoomFor(List<LogEntryProto> entries) throws IOException {
+    /// Later entries do not count, so that a new leader can always replace entries that were never committed.
+    private boolean hasRoomFor(List<LogEntryProto> entries, long replacedCount) throws IOException {
         unappliedBytes.headMap(division().getInfo().getLastAppliedIndex(), true).clear();
         long earlierBytes = unappliedBytes.headMap(entries.getFirst().getIndex()).values().stream()
                 .mapToLong(Integer::longValue)
                 .sum();
-        return earlierBytes <= limits.heapBytes() / 2
+        long terms =
+                entries.stream().mapToLong(LogEntryProto::getTerm).distinct().count();
+        return earlierBytes + (terms - 1) * TERM_BYTES <= limits.heapBytes() / 2
                 && changes.hasRoom()
                 && (memberLists.hasRoom()
-                        || (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry)
-                                && replacedCount(entries) == 0));
+                        || (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry) && replacedCount == 0));
     }
 
-    /// At most how many entries these will replace. A leader that only repeats entries of its term replaces none.
-    private int replacedCount(List<LogEntryProto> entries) {
-        return entries.stream().allMatch(entry -> entry.getTerm() == lastTerm)
-                ? 0
-                : unappliedBytes.tailMap(entries.getFirst().getIndex()).size();
+    /// The index from which these entries replace those of the log; `Long.MAX_VALUE` if they only repeat or extend it.
+    private long firstConflict(List<LogEntryProto> entries) throws IOException {
+        var log = division().getRaftLog();
+        for (var entry : entries) {
+            var present = log.getTermIndex(entry.getIndex());
+            if (present != null && present.getTerm() != entry.getTerm()) {
+                return entry.getIndex();
+            }
+        }
+        return Long.MAX_VALUE;
     }
 
     private void charge(LogEntryProto entry) {
         int termBytes = entry.getTerm() == lastTerm ? 0 : TERM_BYTES;
         lastTerm = entry.getTerm();
-        unappliedBytes.put(entry.getIndex(), termBytes + UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize());
+        unappliedBytes.merge(
+                entry.getIndex(), termBytes + UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize(), Math::max);
         if (entry.hasStateMachineLogEntry()) {
             changes.add(entry.getStateMachineLogEntry().getLogData().size());
         } else if (entry.hasConfigurationEntry()) {
