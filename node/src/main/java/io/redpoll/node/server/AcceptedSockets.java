@@ -8,7 +8,10 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.unix.UnixChannel;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.net.Socket;
+import java.nio.channels.DatagramChannel;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -40,6 +43,17 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
 
     AcceptedSockets(Runnable onRefusal) {
         this(descriptorsMax(), HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 4), onRefusal);
+        initializeSocketClasses();
+    }
+
+    /// These classes of the JDK need a descriptor to initialize. If they find none, they fail until a restart.
+    private static void initializeSocketClasses() {
+        try {
+            new Socket().close();
+            DatagramChannel.open().close();
+        } catch (IOException e) {
+            // The classes are initialized by now, and their users report their own errors.
+        }
     }
 
     AcceptedSockets(long descriptorsMax, HeapAccount queued, Runnable onRefusal) {
