@@ -25,6 +25,8 @@ import java.util.stream.IntStream;
 
 /// Unions, intersections and differences of sorted sets and sets.
 public final class SortedSetAlgebraCommands implements Family {
+    private static final int BYTES_HASHED_IN_A_STEP = 128;
+
     private static final String OPTIONS = "[WEIGHTS weight [weight ...]] [AGGREGATE SUM|MIN|MAX]";
     private static final String UNION_COST =
             "O(N)+O(M*log(M)) where N is the number of members of all sets and M that of the result";
@@ -328,6 +330,7 @@ public final class SortedSetAlgebraCommands implements Family {
             smallest = sources.count(i) < sources.count(smallest) ? i : smallest;
         }
         call.expect((long) keys * sources.count(smallest));
+        call.expectValue(call.at(2 + smallest), Math.max(1, BYTES_HASHED_IN_A_STEP / keys)); // members may be long
         long count = 0;
         sources.walk(smallest);
         while ((limit == 0 || count < limit) && sources.next()) {
