@@ -160,6 +160,11 @@ public final class Transaction {
         return queueHeapBytes;
     }
 
+    /// The number of arguments of all queued commands, including their names.
+    public int arguments() {
+        return (int) ((queueHeapBytes - (long) HEAP_BYTES_PER_COMMAND * count) / HEAP_BYTES_PER_ARGUMENT);
+    }
+
     public int count() {
         return count;
     }

@@ -7,7 +7,6 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Transaction;
-import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -19,11 +18,6 @@ import org.jspecify.annotations.Nullable;
 /// Used by one thread.
 public final class OffloadedSession {
     private static final long RETRY_NS = 1_000_000;
-
-    private static final int UNCHECKED_ARGUMENTS_MAX = 4_096;
-
-    /// Keeps several threads from finding the same room in the heap.
-    private static final Object PARSING = new Object();
 
     private final Dispatcher dispatcher;
     private final Session session;
@@ -87,16 +81,10 @@ public final class OffloadedSession {
     /// @param request the request in RESP; the caller keeps ownership
     /// @throws CommandException if the heap has no room for this many arguments; the command has not run then
     public Reply run(Client client, ByteBuf request, int arguments) {
-        if (arguments <= UNCHECKED_ARGUMENTS_MAX) {
-            parse(request);
-        } else {
-            synchronized (PARSING) {
-                if (!MeasuredHeap.hasRoom(Requests.ARGUMENT_HEAP_BYTES * arguments)) {
-                    throw CommandException.NEEDS_TOO_MUCH;
-                }
-                parse(request);
-            }
+        if (!requests.tryClearFor(1, arguments)) {
+            throw CommandException.NEEDS_TOO_MUCH;
         }
+        parse(request);
         session.standInFor(client.session(), client.remembersReads());
         session.actFor(client.session());
         session.transaction(client.transaction());
@@ -122,7 +110,6 @@ public final class OffloadedSession {
     }
 
     private void parse(ByteBuf request) {
-        requests.clear();
         reader.forget();
         long from = request.memoryAddress() + request.readerIndex();
         reader.read(from, from + request.readableBytes(), requests, 1);

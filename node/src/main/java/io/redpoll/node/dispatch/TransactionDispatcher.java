@@ -123,7 +123,10 @@ final class TransactionDispatcher {
         if (isMovable && STEPS_OF_AN_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
             leaveLoop(transaction); // first, because it takes long to read as many commands
         }
-        queued.clear();
+        if (!queued.tryClearFor(transaction.count(), transaction.arguments()) && session.caller() == Caller.CLIENT) {
+            watchedKeys.discard(session);
+            throw CommandException.execAborted(CommandException.NEEDS_TOO_MUCH);
+        }
         var bytes = transaction.queue();
         if (bytes != null) {
             long from = bytes.memoryAddress();

@@ -1,5 +1,6 @@
 package io.redpoll.proto.resp;
 
+import io.redpoll.proto.process.MeasuredHeap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -10,8 +11,12 @@ import java.util.Arrays;
 /// large enough for usual requests. The addresses are those of the buffer that was read, and are valid as long as it
 /// is. Only arguments of inline commands are copies, which are valid until [#clear()].
 public final class Requests {
-    /// The most heap that a parsed argument takes: an address and a length, while their arrays double.
-    public static final long ARGUMENT_HEAP_BYTES = 3 * (Long.BYTES + Integer.BYTES);
+    private static final long ARGUMENT_BYTES = Long.BYTES + Integer.BYTES;
+    private static final long REQUEST_BYTES = 2 * Long.BYTES + 1 + Integer.BYTES;
+    private static final int UNCHECKED_ARGUMENTS_MAX = 4_096;
+
+    /// The most heap that a parsed argument takes, while the arrays double.
+    public static final long ARGUMENT_HEAP_BYTES = 3 * ARGUMENT_BYTES;
 
     private static final int COPY_BYTES = 4 * 1024;
 
@@ -39,6 +44,37 @@ public final class Requests {
         argumentTotal = 0;
     }
 
+    /// Like [#clear()], before requests of a known size are read. If they are large, this allocates exactly the arrays
+    /// that they need.
+    ///
+    /// @return false if the heap has no room for that
+    public boolean tryClearFor(int requests, int arguments) {
+        clear();
+        if (arguments <= UNCHECKED_ARGUMENTS_MAX) {
+            return true;
+        }
+        synchronized (Requests.class) { // so that several threads do not find the same room
+            if (!MeasuredHeap.hasRoom(REQUEST_BYTES * requests + ARGUMENT_BYTES * arguments)) {
+                return false;
+            }
+            if (arguments > address.length) {
+                address = new long[arguments];
+                length = new int[arguments];
+            }
+            if (requests > start.length) {
+                allocateRequests(requests);
+            }
+        }
+        return true;
+    }
+
+    private void allocateRequests(int requests) {
+        start = new long[requests];
+        end = new long[requests];
+        inline = new boolean[requests];
+        firstArgument = new int[requests + 1];
+    }
+
     /// Frees arrays that are only needed for very large requests. All requests are removed.
     public void shrink() {
         if (address.length > ARGUMENTS_KEPT_MAX) {
@@ -48,10 +84,7 @@ public final class Requests {
         }
         if (start.length > ARGUMENTS_KEPT_MAX) {
             clear();
-            start = new long[64];
-            end = new long[64];
-            inline = new boolean[64];
-            firstArgument = new int[65];
+            allocateRequests(64);
         }
     }
 

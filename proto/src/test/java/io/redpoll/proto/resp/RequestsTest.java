@@ -1,5 +1,6 @@
 package io.redpoll.proto.resp;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.stream.LongStream;
@@ -10,5 +11,10 @@ class RequestsTest {
     void growingInlineCommandsReplaceTheirMemoryRarely() {
         var requests = new Requests();
         assertTrue(LongStream.range(4096, 8192).map(requests::room).distinct().count() <= 2);
+    }
+
+    @Test
+    void requestsThatExceedTheHeapAreRefused() {
+        assertFalse(new Requests().tryClearFor(Integer.MAX_VALUE, Integer.MAX_VALUE));
     }
 }
