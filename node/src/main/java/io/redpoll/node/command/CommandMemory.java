@@ -51,6 +51,9 @@ public final class CommandMemory {
     /// @param requestBytes the size of the request; 0 if it is not known
     public void reserveForArguments(int requestBytes) {
         if (call.session().caller() == Caller.INTERNAL) {
+            if (call.isFromServer() && call.command().mayAddData && requestBytes > KEY_BYTES_MAX) {
+                requireShortKeys();
+            }
             return; // MIGRATE must delete the keys that it has sent
         }
         long overhead = (long) ARGUMENT_BYTES * call.count();

@@ -72,7 +72,7 @@ final class StreamDelivery {
     }
 
     private static void reserve(Call call, long bytes) {
-        if (bytes > BYTES_MAX && !call.isFromServer()) {
+        if (bytes > BYTES_MAX && !call.mustRun()) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
         call.memory().reserve(bytes);
@@ -95,7 +95,7 @@ final class StreamDelivery {
     private boolean lacksRoom(int entries) {
         long bytes = earlierBytes + entries * bytesPerClaim();
         return entries > 0
-                && !call.isFromServer()
+                && !call.mustRun()
                 && (bytes > BYTES_MAX || !call.memory().tryReserveInTotal(bytes));
     }
 
