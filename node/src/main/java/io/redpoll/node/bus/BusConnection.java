@@ -5,6 +5,8 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.process.HeapAccount;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.BusGrpc;
 import io.redpoll.proto.rpc.DeliverySummary;
 import io.redpoll.proto.rpc.NodeEntry;
@@ -33,6 +35,12 @@ final class BusConnection {
 
     private static final long KEEP_ALIVE_ANSWER_SECONDS = 5;
 
+    /// The heap of a channel with its stream. TLS needs the larger part.
+    private static final int HEAP_BYTES = 16 << 10;
+
+    private static final int HEAP_BYTES_WITH_TLS = 40 << 10;
+
+    private final HeapAccount heap = HeapBudget.COMMANDS.open();
     private final NodeEntry node;
     private final PeerChannels peers;
     private final ScheduledExecutorService thread;
@@ -105,6 +113,11 @@ final class BusConnection {
         if (closed) {
             return;
         }
+        if (!heap.tryCharge(peers.usesTls() ? HEAP_BYTES_WITH_TLS : HEAP_BYTES)) {
+            warn("the heap has no room for the connection");
+            retryLater();
+            return;
+        }
         var opened = peers.to(node)
                 .directExecutor()
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
@@ -142,9 +155,12 @@ final class BusConnection {
     }
 
     private void broke(Stream broken) {
-        if (stream != broken) {
-            return;
+        if (stream == broken) {
+            retryLater();
         }
+    }
+
+    private void retryLater() {
         isUnreachable = true;
         isConnected = false;
         disconnect();
@@ -162,6 +178,7 @@ final class BusConnection {
         if (channel != null) {
             channel.shutdownNow();
             channel = null;
+            heap.release(heap.usedBytes());
         }
     }
 

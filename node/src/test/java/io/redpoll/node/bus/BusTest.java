@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -183,5 +184,26 @@ class BusTest {
             return !back.isSilent(100);
         });
         assertEquals("[$message, $news, $again]", back.read());
+    }
+
+    @Test
+    void messagesAreDroppedWhileTheHeapHasNoRoomForAConnection() throws IOException {
+        var subscriber = listener(OTHER, "SUBSCRIBE news", "[$subscribe, $news, :1]");
+        var publisher = peer(MASTER);
+        var heap = HeapBudget.COMMANDS.open();
+        heap.charge(heap.bytesMax());
+        try {
+            Await.until("a message is dropped", () -> {
+                publisher.ask("PUBLISH news early");
+                return publisher.info("cluster_bus_messages_dropped") > 0;
+            });
+        } finally {
+            heap.release(heap.bytesMax());
+        }
+
+        Await.until("a message arrives", () -> {
+            publisher.ask("PUBLISH news late");
+            return subscriber.ask("PING").startsWith("[$message");
+        });
     }
 }

@@ -84,6 +84,11 @@ public final class PeerChannels {
         return login.get();
     }
 
+    /// Whether new connections use TLS.
+    public boolean usesTls() {
+        return tls.get() != null;
+    }
+
     /// A builder for a channel to a node.
     public NettyChannelBuilder to(NodeEntry node) {
         return to(node.getHost(), node.getPeerPort());
