@@ -62,6 +62,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// How many calls may wait for a sentinel. It may never start, and the threads for calls of peers are limited.
     private static final int WAITING_CALLS_MAX = 32;
 
+    /// How many MEET commands have a connection at a time. More could use up the reserved file descriptors.
+    private static final int MEETINGS_MAX = 48;
+
+    private final Semaphore meetings = new Semaphore(MEETINGS_MAX, true);
     private final Semaphore invitations = new Semaphore(INVITATIONS_MAX);
     private final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX, true);
     private final ServingState state;
@@ -100,6 +104,15 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// @return null on success, otherwise the reason of the failure
     @Nullable
     String meet(HostAndPort other) throws InterruptedException {
+        meetings.acquire();
+        try {
+            return connectAndMeet(other);
+        } finally {
+            meetings.release();
+        }
+    }
+
+    private @Nullable String connectAndMeet(HostAndPort other) throws InterruptedException {
         var channel = peers.to(other.host(), other.port()).build();
         try {
             var status = ask(channel);
