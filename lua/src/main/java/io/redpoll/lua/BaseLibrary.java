@@ -251,6 +251,7 @@ public final class BaseLibrary {
             throw call.error("too many results to unpack");
         }
         for (int i = 0; i < count; i++) {
+            call.run().checkpoint();
             call.push(table.get(from + i));
         }
     }

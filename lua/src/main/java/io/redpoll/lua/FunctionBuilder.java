@@ -57,6 +57,10 @@ final class FunctionBuilder {
 
     private final ArrayList<@Nullable Object> constants = new ArrayList<>();
     private final HashMap<Object, Integer> constantIndex = new HashMap<>();
+
+    /// Apart from the strings, because a map searches colliding keys quickly only if it can compare them.
+    private final HashMap<Object, Integer> numberIndex = new HashMap<>();
+
     private final ArrayList<Prototype> functions = new ArrayList<>();
     private final ArrayList<Variable> locals = new ArrayList<>();
     private final ArrayList<Variable> active = new ArrayList<>();
@@ -284,7 +288,8 @@ final class FunctionBuilder {
     }
 
     private int constant(Object key, @Nullable Object value) throws LuaSyntaxError {
-        var known = constantIndex.get(key);
+        var index = key instanceof Double ? numberIndex : constantIndex;
+        var known = index.get(key);
         if (known != null) {
             return known;
         }
@@ -293,7 +298,7 @@ final class FunctionBuilder {
         }
         lexer.charge(Lexer.ENTRY_BYTES);
         constants.add(value);
-        constantIndex.put(key, constants.size() - 1);
+        index.put(key, constants.size() - 1);
         return constants.size() - 1;
     }
 

@@ -185,6 +185,7 @@ final class LuaReplyReader {
         int count = (int) integer();
         var entries = new LuaTable(run, 0, count);
         for (int i = 0; i < count; i++) {
+            run.checkpoint(); // the keys may collide
             var key = value(run);
             entries.put(run, key, value(run));
         }
@@ -195,6 +196,7 @@ final class LuaReplyReader {
         int count = (int) integer();
         var members = new LuaTable(run, 0, count);
         for (int i = 0; i < count; i++) {
+            run.checkpoint();
             members.put(run, value(run), true);
         }
         return single(run, SET, members);

@@ -114,6 +114,7 @@ final class LuaReplyWriter {
     private void array(LuaTable table, int depth) {
         int count = 0;
         while (table.get(count + 1) != null) {
+            run.checkpoint();
             count++;
         }
         reply.array(count);
