@@ -12,6 +12,7 @@ import io.redpoll.node.command.Waiting;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
@@ -103,11 +104,19 @@ final class KeyWait implements Waiting {
     /// wait is over. All clients of a key are served together, so another client's retry may have made this one
     /// unnecessary.
     private void retryUnchanged() {
+        retryNext(waits.queues(this).iterator());
+    }
+
+    /// Each key has a task of its own, so that the event loop serves other clients between thousands of them.
+    private void retryNext(Iterator<KeyWaits.Queue> queues) {
         var delayMs = awaited.nextRetryMs();
-        if (delayMs != null && session.waiting() == this) {
-            if (delayMs.getAsLong() <= 0) {
-                waits.queues(this).forEach(waits::retry); // as tasks, because there may be thousands
-            }
+        if (delayMs == null || session.waiting() != this) {
+            return;
+        }
+        if (queues.hasNext() && delayMs.getAsLong() <= 0) {
+            home.retry(queues.next());
+            session.connection().execute(() -> retryNext(queues));
+        } else {
             scheduleRetry();
         }
     }
