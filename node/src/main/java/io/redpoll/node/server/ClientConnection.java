@@ -296,6 +296,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         runPending();
         if (pending != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
             sessions.budget().buffersGrew(session, readBytes);
+            if (isCloseRequested) {
+                runOrPostpone(this::release); // thousands of other clients may be read before the channel is inactive
+            }
         }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
         if (isPlain && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
