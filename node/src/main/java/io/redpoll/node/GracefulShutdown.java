@@ -47,6 +47,8 @@ final class GracefulShutdown implements Shutdown {
     /// Whether any request for the shutdown in progress had NOSAVE or FORCE.
     private volatile boolean mayGiveUpSaving;
 
+    private volatile boolean hasGivenUp;
+
     /// The callbacks to run if the shutdown in progress fails; empty if no shutdown is in progress.
     private final List<Runnable> refusals = new ArrayList<>();
 
@@ -130,6 +132,9 @@ final class GracefulShutdown implements Shutdown {
         }
         if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesByItself())) {
             lastWrites.pause().join(); // a write after the snapshot would be lost
+            if (hasGivenUp) {
+                return true; // the node is closing, and has stopped a script half-way
+            }
             LOG.log(Level.INFO, "Saving the final RDB snapshot before exiting.");
             if (!saver.saveLast() && !force) {
                 LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
@@ -151,6 +156,7 @@ final class GracefulShutdown implements Shutdown {
                 unlocked = CompletableFuture.runAsync(locks::passAll, inThread("pausing"));
             } else if (mayGiveUpSaving) {
                 LOG.log(Level.WARNING, "A command does not end. Exiting without the final snapshot");
+                hasGivenUp = true;
                 return true;
             } else {
                 LOG.log(Level.WARNING, "The shutdown waits for a command. SHUTDOWN NOSAVE exits without a snapshot");

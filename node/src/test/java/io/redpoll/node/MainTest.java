@@ -159,6 +159,7 @@ class MainTest {
 
             assertTrue(node.awaitEnd(30_000), node.log());
             assertEquals(0, node.exitCode());
+            assertFalse(node.log().contains("Saving the final RDB snapshot"), node.log());
         }
     }
 
