@@ -74,6 +74,9 @@ public final class Recovery implements AutoCloseable {
 
     private volatile boolean isDataLost;
 
+    /// Whether a replay has failed, so that only a restart would load the data.
+    private volatile boolean isDataOnlyInFiles;
+
     private volatile long resumableFrom;
 
     /// Whether commands that this node had written to its append-only file failed when the file was loaded.
@@ -432,7 +435,7 @@ public final class Recovery implements AutoCloseable {
 
     /// Replaces all data of a replica with that of the append-only file, and continues to append to the file.
     ///
-    /// The replay competes with clients for memory and file descriptors, so it can fail although the file is valid.
+    /// The replay competes with clients for memory, so it can fail although the file is valid.
     /// The data [is lost][#isDataLost()] then. The files stay until a full resynchronization replaces them.
     private void reload() throws IOException {
         var fresh = keyspaces.get();
@@ -445,6 +448,7 @@ public final class Recovery implements AutoCloseable {
                     "Cannot replay the append-only file: {0}. This replica is empty until a full resynchronization",
                     ErrorText.of(e));
             dataIsLost();
+            isDataOnlyInFiles = true;
             fresh.close();
             dispatch.keyspace().deleteAll();
             writer = AofWriter.startEmpty(journal, config, disk, dispatch.clock(), this::stopWriting);
@@ -495,6 +499,15 @@ public final class Recovery implements AutoCloseable {
         return hasSkippedWrite;
     }
 
+    /// Called before this node becomes the master.
+    ///
+    /// @throws IOException if it would replace its append-only file by an empty one
+    public void beforeLeading() throws IOException {
+        if (isDataOnlyInFiles) {
+            throw new IOException("this node could not replay its append-only file: restart it to load its data");
+        }
+    }
+
     /// Accepts the loss of a missing write: from now on, this node's data is the shard's data. Called when this node
     /// becomes the master although it lacks a write, before it serves clients.
     public void dropMissingWrite() {
@@ -512,6 +525,7 @@ public final class Recovery implements AutoCloseable {
     public void nothingIsMissing() {
         lacksWrite = false;
         isDataLost = false;
+        isDataOnlyInFiles = false;
         hasSkippedWrite = false;
         resumableFrom = 0;
     }
@@ -580,11 +594,10 @@ public final class Recovery implements AutoCloseable {
         return transitory;
     }
 
-    /// Whether a restart would load the present data from the append-only file. Also true if no rewrite can change
-    /// that: if `appendonly` is off, or the data lacks a write.
+    /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
     boolean isFileComplete() {
         var writing = writer;
-        return writing == null || transitory || lacksWrite || writing.isComplete();
+        return writing == null || transitory || writing.isComplete();
     }
 
     /// The progress of loading the RDB file.

@@ -135,6 +135,7 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public void beforeEpoch(long epoch) throws IOException {
+        data.recovery().beforeLeading();
         if (data.recovery().lacksWrite()) {
             respReplicas.end(HAS_OTHER_DATA);
             feeds.endAll(HAS_OTHER_DATA);

@@ -118,6 +118,7 @@ class RewriterTest {
 
             assertEquals(List.of(), fatalErrors);
             assertTrue(recovery.lacksWrite());
+            assertThrows(IOException.class, recovery::beforeLeading);
             assertTrue(recovery.isAppendOnly(), "the next full resynchronization writes a file");
             assertTrue(new ShutdownRewrite(recovery, rewriter).await(false));
         }
