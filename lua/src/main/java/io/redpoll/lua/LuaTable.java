@@ -410,35 +410,32 @@ public final class LuaTable {
         }
         long bytes = slotBytes(arrayCount, hashCount == 0 ? 0 : 1 << bits);
         run.charge(OBJECT_BYTES + bytes - bytes());
-        var oldArray = array;
-        var oldNodes = nodes;
-        var oldFollowing = following;
-        int oldLastFree = lastFree;
-        if (arrayCount != oldArray.length) {
-            array = Arrays.copyOf(oldArray, arrayCount);
+        if (nodes == NO_NODE && arrayCount >= array.length) {
+            allocate(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
+            return;
         }
-        if (hashCount == 0) {
-            nodes = NO_NODE;
-            following = NO_NEXT;
-            lastFree = 0;
-        } else {
-            nodes = new Object[2 << bits];
-            following = new int[1 << bits];
+        // This table stays complete meanwhile, because a checkpoint may read it, or end the run.
+        var next = new LuaTable();
+        next.allocate(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
+        next.takeEntries(run, array, nodes);
+        array = next.array;
+        nodes = next.nodes;
+        following = next.following;
+        lastFree = next.lastFree;
+    }
+
+    /// The hash table must be empty.
+    private void allocate(@Nullable Object[] values, int arrayCount, int nodeCount) {
+        array = arrayCount == values.length ? values : Arrays.copyOf(values, arrayCount);
+        if (nodeCount > 0) {
+            nodes = new Object[2 * nodeCount];
+            following = new int[nodeCount];
             Arrays.fill(following, -1);
-            lastFree = 1 << bits;
-        }
-        try {
-            moveEntries(run, oldArray, oldNodes);
-        } catch (LuaStopped stopped) { // a library keeps its tables
-            array = oldArray;
-            nodes = oldNodes;
-            following = oldFollowing;
-            lastFree = oldLastFree;
-            throw stopped;
+            lastFree = nodeCount;
         }
     }
 
-    private void moveEntries(LuaRun run, @Nullable Object[] oldArray, @Nullable Object[] oldNodes) {
+    private void takeEntries(LuaRun run, @Nullable Object[] oldArray, @Nullable Object[] oldNodes) {
         for (int i = array.length; i < oldArray.length; i++) {
             if (oldArray[i] != null) {
                 setSlot(slotForMoved(run, Double.valueOf(i + 1)), oldArray[i]);
