@@ -208,9 +208,6 @@ public final class ClientBudget {
             return true;
         }
         synchronized (this) {
-            if (bytes > SHORT_REPLY_BYTES_MAX && sessions.find(session.id()) != session) {
-                return false; // its client has left, so its reply counts towards no limit
-            }
             // Snapshots and replicas use buffers, too. No client is closed because of that memory.
             long ofClients = Math.min(buffers - bytes, ofAll());
             return (bytes <= SHORT_REPLY_BYTES_MAX || MemoryCeiling.PROCESS.hasRoom(bytes - EMERGENCY_BYTES))

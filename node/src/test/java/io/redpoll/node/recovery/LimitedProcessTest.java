@@ -417,8 +417,8 @@ class LimitedProcessTest {
 
     @Test
     void repliesBeforeATransactionDoNotPileUp() throws IOException {
-        client.ask("SETRANGE large 500000 x");
-        for (int i = 0; i < 600; i++) {
+        client.ask("SETRANGE large 250000 x");
+        for (int i = 0; i < 1_200; i++) {
             connect().ask("PING");
         }
         node.signal("STOP"); // so that the event loop finds all requests at once
@@ -428,7 +428,7 @@ class LimitedProcessTest {
 
         node.signal("CONT");
 
-        Await.info(client, "commandstats", "cmdstat_get:calls=600,");
+        Await.info(client, "commandstats", "cmdstat_get:calls=1200,");
     }
 
     private static String quoted(String hex) {
