@@ -485,7 +485,7 @@ public final class RdbWriter implements AutoCloseable {
         buffer = held;
         base = held.memoryAddress();
         at = base + size;
-        limit = base + held.capacity();
+        limit = base + Math.min(held.capacity(), Math.max(splitBytes, size + more)); // the next piece begins there
     }
 
     @Override
