@@ -86,6 +86,9 @@ final class LibraryFuzzTest {
     private final List<LuaFunction> functions = new ArrayList<>();
     private LuaRun run = Scripts.run(MEMORY_MAX, List.of());
 
+    /// Builds the arguments, and is never interrupted.
+    private final LuaRun preparation = Scripts.run(MEMORY_MAX, List.of());
+
     @Test
     @Timeout(120)
     void onlyErrorsOfTheScriptComeOut() {
@@ -164,12 +167,12 @@ final class LibraryFuzzTest {
         for (int i = random.nextInt(6); i > 0; i--) {
             var key = random.nextBoolean() ? (Object) (double) random.nextInt(8) : value(depth - 1);
             if (key != null && !key.equals(Double.NaN)) {
-                table.put(run, key, value(depth - 1));
+                table.put(preparation, key, value(depth - 1));
             }
         }
         if (random.nextInt(4) == 0) {
             var metatable = new LuaTable();
-            metatable.put(run, random.nextBoolean() ? "__index" : "__lt", value(0));
+            metatable.put(preparation, random.nextBoolean() ? "__index" : "__lt", value(0));
             table.setMetatable(metatable);
         }
         return table;
