@@ -38,9 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// The connection of one client: reads requests, runs them, and sends the replies for each socket read with a single
 /// flush. Replies to writes that go to replicas wait for the end of the event loop's turn: see [DeferredReplies].
 ///
-/// Bytes of a request that is not complete, or that must wait, are kept in a buffer that grows with the received bytes,
-/// never with an announced length. Owned by its event loop; the methods of [Connection] may be called from other
-/// threads.
+/// Owned by its event loop; the methods of [Connection] may be called from other threads. [RequestBuffer] and
+/// [ClientOutput] hold the bytes. The class is long because every event and task must follow the same rules for when
+/// requests may run: they wait for a task, for a handed-off loop, or for the client to read.
 final class ClientConnection extends ChannelInboundHandlerAdapter implements Connection {
     private static final Logger LOG = Logger.getLogger(ClientConnection.class.getName());
 
@@ -50,21 +50,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// How much of a request is parsed before its arguments are charged. A held-back one is complete.
     private static final int PARSED_BYTES_MAX = 128 * 1024;
 
-    /// Replies are sent once they have this size, even if there are more requests in the read buffer.
-    private static final int REPLY_BYTES_MAX = 256 * 1024;
-
-    /// A client's requests keep running until it has this many bytes of unread replies. Clients that send a long
-    /// pipeline before they read the first reply need this, because client and server would otherwise deadlock.
-    private static final long UNREAD_BYTES_MAX = 32 * 1024 * 1024;
-
     /// How long the requests of one client are run before the event loop serves its other clients.
     private static final long TURN_NS = TimeUnit.MICROSECONDS.toNanos(250);
-
-    /// If more bytes than this at the start of a buffer have been processed, the rest is copied to a smaller buffer.
-    private static final int USED_BYTES_MAX = 64 * 1024;
-
-    /// Shorter replies fill the kernel's buffers so slowly that the periodic check of the clients' memory is enough.
-    private static final int UNCOUNTED_REPLY_BYTES_MAX = 2048;
 
     private static final int NAME_BYTES_LOGGED_MAX = 100;
 
@@ -73,9 +60,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                     + " others, set a password with requirepass, choose addresses with bind, or set protected-mode no.";
 
     private static final String TOO_MANY = "ERR max number of clients reached";
-
-    /// The limit for unprocessed and unread data of a client that has not authenticated; as in Redis.
-    private static final int UNAUTHENTICATED_UNREAD_BYTES_MAX = 1024;
 
     /// The requests of the current read. One object for each thread, because a thread completes one read before it
     /// begins the next.
@@ -90,18 +74,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private final Session session;
     private final ReplyGate gate;
     private final ReplyQueue replies;
+    private final ClientOutput output;
     private final DeferredReplies deferred = DeferredReplies.ofCurrentLoop();
 
     private final boolean isPlain;
     private final Runnable flush = this::flush;
-    private final Runnable goOn = this::goOn;
-    private @Nullable ByteBuf pending;
-    private boolean lent;
+    private final Runnable resumeNow = this::resumeNow;
+    private final RequestBuffer input = new RequestBuffer();
     private long argumentBytesMax;
     private long argumentHeapBytes;
     private long bytesReceived;
-    private long bytesSent;
-    private final UnreadOutput unread = new UnreadOutput();
     private boolean running;
 
     /// Whether the rest of its requests waits until the event loop has served its other clients.
@@ -156,8 +138,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         this.isPlain = channel.pipeline().get(SslHandler.class) == null;
         this.replies = new ReplyQueue(channel, this::sentReplies);
         this.runner = runner;
-        this.session = new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), time.nowNs())
-                .countIn(sessions.budget());
+        this.session = new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), time.nowNs());
+        this.output = new ClientOutput(channel, session, time, limits, sessions, gate, replies);
+        session.countIn(sessions.budget());
         session.login(user, user != limits.defaultUser() || user.needsNoPassword());
         this.reader = new RespReader(RespLimits.UNAUTHENTICATED);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
@@ -213,7 +196,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             LOG.log(Level.FINE, "Closing idle client");
             close();
         } else {
-            checkOutput();
+            output.checkLimit();
         }
     }
 
@@ -224,36 +207,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 && !session.isReplica()
                 && !session.isWaiting()
                 && time.nowNs() - session.lastActiveNs() > TimeUnit.SECONDS.toNanos(seconds);
-    }
-
-    /// Closes the client if it has too many unread replies. A replica's limit is checked by the replication code
-    /// instead, because most of its unread data is still held there.
-    private void checkOutput() {
-        long bytes = session.isReplica() ? 0 : unreadBytes();
-        if (bytes == 0) {
-            unread.nothing();
-            return;
-        }
-        boolean isTooMuch = session.isAuthenticated()
-                ? unread.isTooMuch(bytes, limits.outputLimit(session.isSubscriber()), time.nowNs())
-                : bytes > UNAUTHENTICATED_UNREAD_BYTES_MAX;
-        if (isTooMuch && !session.isClosing()) {
-            session.closing();
-            closeForOutput(bytes);
-        }
-    }
-
-    private void closeForOutput(long bytes) {
-        LOG.log(Level.WARNING, "Closing {0}: {1} bytes of unread replies, more than its limit", new Object[] {
-            this, Long.toString(bytes)
-        });
-        sessions.leftTooMuchUnread();
-        close();
-    }
-
-    /// The bytes of all replies and messages that the client has not read.
-    private long unreadBytes() {
-        return outputBytes() + session.reply().size();
     }
 
     @Override
@@ -273,20 +226,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (isCloseRequested) {
             close(); // no limit applies to its buffer any more
         }
-        var kept = pending;
         if (session.isClosing() || closesAfterCommand) {
             received.release();
             return;
         }
-        if (kept != null) {
-            kept = IncompleteRequest.append(kept, received);
-            pending = kept;
-        } else {
-            kept = received;
-            pending = received;
-            lent = true;
-        }
-        if (kept.readableBytes() + queuedBytes() > limits.queryBytesMax()) {
+        input.add(received);
+        if (input.bytes() + queuedBytes() > limits.queryBytesMax()) {
             LOG.log(Level.WARNING, "Closing client that reached max query buffer length: {0}", this);
             sessions.sentTooMuch();
             session.closing();
@@ -294,7 +239,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         runPending();
-        if (pending != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
+        if (input.get() != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
             sessions.budget().buffersGrew(session, readBytes);
             if (isCloseRequested) {
                 runOrPostpone(this::release); // thousands of other clients may be read before the channel is inactive
@@ -312,14 +257,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         return transaction == null ? 0 : transaction.bytes();
     }
 
-    /// Runs the complete requests in `pending` and keeps the rest.
+    /// Runs the complete requests in `input` and keeps the rest.
     private void runPending() {
-        var buffer = pending;
+        var buffer = input.get();
         if (buffer == null || running) {
             return;
         }
         if (needsTask && !isInTask) {
-            keep(buffer);
+            keepRequests();
             submitTask();
             return;
         }
@@ -338,9 +283,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             running = false;
             requests.shrink();
         }
-        keep(buffer);
+        keepRequests();
         int replyBytes = session.reply().size();
-        if (!awaitsTask || replyBytes == 0 || replyBytes > UNCOUNTED_REPLY_BYTES_MAX) {
+        if (!awaitsTask || replyBytes == 0 || replyBytes > ClientOutput.UNCOUNTED_REPLY_BYTES_MAX) {
             flushOrDefer();
         }
     }
@@ -348,7 +293,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void runAll(ByteBuf buffer, Requests requests) {
         long beganNs = time.nowNs();
         session.active(beganNs);
-        while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayReadOn()) {
+        while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
             long from = buffer.memoryAddress() + buffer.readerIndex();
             long end = buffer.memoryAddress() + buffer.writerIndex();
             long to = Math.min(end, from + reader.knownBytes() + PARSED_BYTES_MAX);
@@ -379,19 +324,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 countArguments();
                 continue;
             }
-            if (session.reply().size() > replyBytesMax()) {
+            if (session.reply().size() > output.replyBytesMax()) {
                 flush();
                 if (!replies.takesMore()) {
-                    goOnLater();
+                    resumeLater();
                     break;
                 }
             }
             if (buffer.isReadable() && time.nowNs() - beganNs > TURN_NS) {
                 hasYielded = true;
-                goOnLater();
+                resumeLater();
             }
         }
-        if (session.isWaiting() || !mayReadOn()) {
+        if (session.isWaiting() || !mayRunRequests()) {
             channel.config().setAutoRead(false);
         }
     }
@@ -437,8 +382,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Continues after the event loop has served its other clients. The task needs a delay, because it would otherwise
     /// run before they are served.
-    private void goOnLater() {
-        channel.eventLoop().schedule(goOn, 1, TimeUnit.NANOSECONDS);
+    private void resumeLater() {
+        channel.eventLoop().schedule(resumeNow, 1, TimeUnit.NANOSECONDS);
     }
 
     /// Charges the client for the heap memory that the arguments of an incomplete request use, because a request can
@@ -457,30 +402,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
     }
 
-    private int replyBytesMax() {
-        return session.isAuthenticated() ? REPLY_BYTES_MAX : UNAUTHENTICATED_UNREAD_BYTES_MAX;
+    private boolean mayRunRequests() {
+        return !hasYielded && output.hasRoom();
     }
 
-    /// Whether more requests may run, although the client may not have read the last replies.
-    private boolean mayReadOn() {
-        return !hasYielded && (replies.takesMore() || unreadBytes() < UNREAD_BYTES_MAX);
-    }
-
-    /// Copies the remaining requests to a buffer of their own, because the event loop's buffer is reused.
-    /// Those of a closing session are dropped, because they never run, and no limit applies to them.
-    private void keep(ByteBuf buffer) {
-        if (!buffer.isReadable() || session.isClosing()) {
-            buffer.release();
-            pending = null;
-            lent = false;
-            return;
-        }
-        if (lent || buffer.readerIndex() > buffer.capacity() / 2 || buffer.readerIndex() > USED_BYTES_MAX) {
-            var rest = channel.alloc().directBuffer(Math.max(256, buffer.readableBytes()));
-            rest.writeBytes(buffer);
-            buffer.release();
-            pending = rest;
-            lent = false;
+    /// The requests of a closing session are dropped, because they never run, and no limit applies to them.
+    private void keepRequests() {
+        if (session.isClosing()) {
+            input.release();
+        } else {
+            input.compact(channel.alloc());
         }
     }
 
@@ -493,7 +424,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             isDeferred = true;
             deferred.add(this, (SingleThreadEventLoop) channel.eventLoop());
         }
-        if (session.reply().size() > UNCOUNTED_REPLY_BYTES_MAX) {
+        if (session.reply().size() > ClientOutput.UNCOUNTED_REPLY_BYTES_MAX) {
             sessions.budget().buffersGrew(session, session.reply().capacity());
         }
     }
@@ -529,38 +460,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void flush() {
         if (session.isClosing()) {
             leave();
-        } else if (!replies.takesMore() && session.reply().size() <= replyBytesMax() && !session.isReplica()) {
-            // The client is behind: collect small messages, and send them together once it has read the earlier ones.
-            checkOutput();
-            sessions.budget().buffersGrew(session, session.reply().size());
-            if (!channel.isOpen()) {
-                session.reply().release();
-            }
+        } else if (output.collectIfBehind()) {
             return;
         }
         if (isGone && successor != null) {
             return; // a task that was submitted before the channel was handed over
         }
-        var bytes = session.reply().take();
-        if (bytes != null && session.isReplica()) {
-            refuseToReply(bytes);
-        } else if (bytes != null) {
-            send(bytes);
-        }
+        output.sendReplies();
         if (session.isClosing()) {
             finish();
         }
-    }
-
-    /// Drops a reply to a replica and closes the connection, as Redis does. The replica would mistake the reply for a
-    /// part of the replication stream.
-    private void refuseToReply(ByteBuf bytes) {
-        bytes.release();
-        var command = session.lastCommand();
-        LOG.log(Level.WARNING, "Replica generated a reply to command ''{0}'', disconnecting it: {1}", new Object[] {
-            command == null ? "" : command.name, this
-        });
-        session.closing();
     }
 
     /// Removes the client from the list of clients before it can see the last reply, so that it does not find this
@@ -570,29 +479,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.ended();
     }
 
-    private void countSent(ByteBuf bytes) {
-        bytesSent += bytes.readableBytes();
-        sessions.sent(bytes.readableBytes());
-    }
-
-    /// Sends replies, after those that are held.
-    private void send(ByteBuf bytes) {
-        int capacity = bytes.capacity();
-        boolean mayFillSocket = bytes.readableBytes() > UNCOUNTED_REPLY_BYTES_MAX;
-        countSent(bytes);
-        replies.send(bytes, gate.condition(session));
-        checkOutput();
-        if (mayFillSocket || outputBytes() > 0) {
-            sessions.budget().buffersGrew(session, capacity);
-        }
-    }
-
     private void sentReplies() {
         if (postponed != null) {
             postponed.add(this::sentReplies);
             return;
         }
-        checkOutput();
+        output.checkLimit();
         if (session.isClosing()) {
             finish();
         } else if (replies.takesMore()
@@ -657,15 +549,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         isGone = true;
         session.reply().release();
         replies.close();
-        dropRequests();
-    }
-
-    private void dropRequests() {
-        var kept = pending;
-        pending = null;
-        if (kept != null) {
-            kept.release();
-        }
+        input.release();
     }
 
     @Override
@@ -703,41 +587,22 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void push(ByteBuf message, Runnable taken) {
         try {
-            channel.eventLoop().execute(() -> {
-                countSent(message);
-                channel.writeAndFlush(message).addListener(done -> taken.run());
-            });
+            channel.eventLoop().execute(() -> output.sendStream(message, taken));
         } catch (RejectedExecutionException stopped) {
             message.release();
             taken.run();
         }
     }
 
-    /// Sends a message after any pending replies. A session that was blocked may have an unsent reply, which must come
-    /// first.
-    ///
-    /// If the client is slow, small messages are appended to the reply buffer, because each separate buffer that
-    /// waits for the client uses some heap.
     private void sendBehindReplies(ByteBuf message) {
         if (session.isReplica()) {
             message.release();
             close(); // the replica would mistake the message for a part of the stream
-            return;
-        }
-        if (isGone || session.isClosing()) {
+        } else if (isGone || session.isClosing()) {
             message.release(); // nothing follows the last reply
-            return;
-        }
-        if (!replies.takesMore() && message.readableBytes() < REPLY_BYTES_MAX) {
-            session.reply().append(message);
+        } else if (!output.sendMessage(message)) {
             flush();
-            return;
         }
-        var before = session.reply().take();
-        if (before != null) {
-            send(before);
-        }
-        send(message);
     }
 
     @Override
@@ -753,10 +618,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Always runs as a separate task, because the caller may be processing another client's requests.
     @Override
     public void resume() {
-        channel.eventLoop().execute(goOn);
+        channel.eventLoop().execute(resumeNow);
     }
 
-    private void goOn() {
+    private void resumeNow() {
         if (postponed != null) {
             return; // the task that has handed off the loop resumes afterwards
         }
@@ -796,7 +661,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             session.closing();
         }
         flushOrDefer();
-        if (!session.isWaiting() && mayReadOn()) {
+        if (!session.isWaiting() && mayRunRequests()) {
             channel.config().setAutoRead(true);
         }
     }
@@ -815,7 +680,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             closesAfterCommand = true;
             var waiting = session.waiting();
             if (waiting == null) {
-                goOn();
+                resumeNow();
             } else {
                 waiting.unblock(CommandException.UNBLOCKED);
             }
@@ -835,7 +700,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (channel.eventLoop().inEventLoop() && !running) {
             session.closing();
             // At once, because the loop may serve thousands of other clients before it releases this one.
-            dropRequests();
+            input.release();
             replies.close();
         }
     }
@@ -847,8 +712,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public long outputBytes() {
-        var outbound = channel.unsafe().outboundBuffer();
-        return replies.waitingBytes() + (outbound == null ? 0 : outbound.totalPendingWriteBytes());
+        return output.bytes();
     }
 
     @Override
@@ -856,20 +720,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         return replies.capacity();
     }
 
-    /// Checks the hard limit of `client-output-buffer-limit` and the clients' memory budget. The soft limit is not
-    /// checked here, because it applies only to replies that were already sent.
     @Override
     public boolean takesReply(long bytes) {
-        long hardBytes = limits.outputLimit(session.isSubscriber()).hardBytes();
-        long unreadBytes = outputBytes() + bytes;
-        boolean isTooMuch = hardBytes > 0 && unreadBytes > hardBytes;
-        if (!isTooMuch && sessions.budget().takesReply(session, bytes)) {
-            return true;
-        }
-        if (channel.isOpen()) { // the command may continue, and check again
-            closeForOutput(unreadBytes);
-        }
-        return false;
+        return output.takesReply(bytes);
     }
 
     @Override
@@ -885,8 +738,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public long inputBytes() {
-        var kept = pending;
-        return kept == null ? 0 : kept.readableBytes();
+        return input.bytes();
     }
 
     @Override
@@ -896,22 +748,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public long bytesSent() {
-        return bytesSent;
+        return output.bytesSent();
     }
 
-    /// Shares the connection's own buffer, if the request is so large that [#keep(ByteBuf)] will not reuse it.
     @Override
     public @Nullable ByteBuf retain(long from, long to) {
-        var buffer = pending;
-        return buffer == null || lent || to - from <= USED_BYTES_MAX
-                ? null
-                : buffer.retainedSlice((int) (from - buffer.memoryAddress()), (int) (to - from));
+        return input.retain(from, to);
     }
 
     @Override
     public long inputBytesFree() {
-        var kept = pending;
-        return kept == null || lent ? 0 : kept.writableBytes();
+        return input.freeBytes();
     }
 
     @Override

@@ -1,0 +1,197 @@
+package io.redpoll.node.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.redpoll.node.command.ReplyGate;
+import io.redpoll.node.command.Session;
+import io.redpoll.node.command.Sessions;
+import io.redpoll.proto.time.MonotonicClock;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Sends the replies and messages of one client, and closes the client if it leaves too many unread. Belongs to the
+/// client's event loop; other threads may read the sizes.
+final class ClientOutput {
+    private static final Logger LOG = Logger.getLogger(ClientOutput.class.getName());
+
+    /// Replies are sent once they have this size, even if there are more requests in the read buffer.
+    private static final int REPLY_BYTES_MAX = 256 * 1024;
+
+    /// A client's requests keep running until it has this many bytes of unread replies. Clients that send a long
+    /// pipeline before they read the first reply need this, because client and server would otherwise deadlock.
+    private static final long UNREAD_BYTES_MAX = 32 * 1024 * 1024;
+
+    /// Shorter replies fill the kernel's buffers so slowly that the periodic check of the clients' memory is enough.
+    static final int UNCOUNTED_REPLY_BYTES_MAX = 2048;
+
+    /// The limit for unprocessed and unread data of a client that has not authenticated; as in Redis.
+    private static final int UNAUTHENTICATED_UNREAD_BYTES_MAX = 1024;
+
+    private final Channel channel;
+    private final Session session;
+    private final MonotonicClock time;
+    private final ServerLimits limits;
+    private final Sessions sessions;
+    private final ReplyGate gate;
+    private final ReplyQueue replies;
+    private final UnreadOutput unread = new UnreadOutput();
+    private long bytesSent;
+
+    ClientOutput(
+            Channel channel,
+            Session session,
+            MonotonicClock time,
+            ServerLimits limits,
+            Sessions sessions,
+            ReplyGate gate,
+            ReplyQueue replies) {
+        this.channel = channel;
+        this.session = session;
+        this.time = time;
+        this.limits = limits;
+        this.sessions = sessions;
+        this.gate = gate;
+        this.replies = replies;
+    }
+
+    /// Leaves small replies in the session's buffer if the client is behind, so that they are sent together once it has
+    /// read the earlier ones.
+    ///
+    /// @return false if the replies are to be sent now
+    boolean collectIfBehind() {
+        if (replies.takesMore() || session.reply().size() > replyBytesMax() || session.isReplica()) {
+            return false;
+        }
+        checkLimit();
+        sessions.budget().buffersGrew(session, session.reply().size());
+        if (!channel.isOpen()) {
+            session.reply().release();
+        }
+        return true;
+    }
+
+    /// Sends the replies in the session's buffer.
+    void sendReplies() {
+        var bytes = session.reply().take();
+        if (bytes != null && session.isReplica()) {
+            refuseToReply(bytes);
+        } else if (bytes != null) {
+            send(bytes);
+        }
+    }
+
+    /// Sends a message after any pending replies. A session that was blocked may have an unsent reply, which must come
+    /// first.
+    ///
+    /// If the client is slow, small messages are appended to the reply buffer, because each separate buffer that
+    /// waits for the client uses some heap.
+    ///
+    /// @return false if the message was appended, so that the caller must flush the replies
+    boolean sendMessage(ByteBuf message) {
+        if (!replies.takesMore() && message.readableBytes() < REPLY_BYTES_MAX) {
+            session.reply().append(message);
+            return false;
+        }
+        sendReplies();
+        send(message);
+        return true;
+    }
+
+    /// Sends a part of the replication stream, to which no limit of this class applies.
+    void sendStream(ByteBuf message, Runnable taken) {
+        countSent(message);
+        channel.writeAndFlush(message).addListener(done -> taken.run());
+    }
+
+    /// Sends replies, after those that are held.
+    private void send(ByteBuf bytes) {
+        int capacity = bytes.capacity();
+        boolean mayFillSocket = bytes.readableBytes() > UNCOUNTED_REPLY_BYTES_MAX;
+        countSent(bytes);
+        replies.send(bytes, gate.condition(session));
+        checkLimit();
+        if (mayFillSocket || bytes() > 0) {
+            sessions.budget().buffersGrew(session, capacity);
+        }
+    }
+
+    private void countSent(ByteBuf bytes) {
+        bytesSent += bytes.readableBytes();
+        sessions.sent(bytes.readableBytes());
+    }
+
+    /// Drops a reply to a replica and closes the connection, as Redis does. The replica would mistake the reply for a
+    /// part of the replication stream.
+    private void refuseToReply(ByteBuf bytes) {
+        bytes.release();
+        var command = session.lastCommand();
+        LOG.log(Level.WARNING, "Replica generated a reply to command ''{0}'', disconnecting it: {1}", new Object[] {
+            command == null ? "" : command.name, session.connection()
+        });
+        session.closing();
+    }
+
+    /// Closes the client if it has too many unread replies. A replica's limit is checked by the replication code
+    /// instead, because most of its unread data is still held there.
+    void checkLimit() {
+        long bytes = session.isReplica() ? 0 : unreadBytes();
+        if (bytes == 0) {
+            unread.nothing();
+            return;
+        }
+        boolean isTooMuch = session.isAuthenticated()
+                ? unread.isTooMuch(bytes, limits.outputLimit(session.isSubscriber()), time.nowNs())
+                : bytes > UNAUTHENTICATED_UNREAD_BYTES_MAX;
+        if (isTooMuch && !session.isClosing()) {
+            session.closing();
+            closeForOutput(bytes);
+        }
+    }
+
+    /// Checks the hard limit of `client-output-buffer-limit` and the clients' memory budget. The soft limit is not
+    /// checked here, because it applies only to replies that were already sent.
+    boolean takesReply(long bytes) {
+        long hardBytes = limits.outputLimit(session.isSubscriber()).hardBytes();
+        long unreadBytes = bytes() + bytes;
+        boolean isTooMuch = hardBytes > 0 && unreadBytes > hardBytes;
+        if (!isTooMuch && sessions.budget().takesReply(session, bytes)) {
+            return true;
+        }
+        if (channel.isOpen()) { // the command may continue, and check again
+            closeForOutput(unreadBytes);
+        }
+        return false;
+    }
+
+    private void closeForOutput(long bytes) {
+        LOG.log(Level.WARNING, "Closing {0}: {1} bytes of unread replies, more than its limit", new Object[] {
+            session.connection(), Long.toString(bytes)
+        });
+        sessions.leftTooMuchUnread();
+        session.connection().close();
+    }
+
+    /// The bytes of all replies and messages that the client has not read.
+    private long unreadBytes() {
+        return bytes() + session.reply().size();
+    }
+
+    int replyBytesMax() {
+        return session.isAuthenticated() ? REPLY_BYTES_MAX : UNAUTHENTICATED_UNREAD_BYTES_MAX;
+    }
+
+    /// Whether more requests may run, although the client may not have read the last replies.
+    boolean hasRoom() {
+        return replies.takesMore() || unreadBytes() < UNREAD_BYTES_MAX;
+    }
+
+    /// The bytes that were sent, but that the socket has not taken yet.
+    long bytes() {
+        var outbound = channel.unsafe().outboundBuffer();
+        return replies.waitingBytes() + (outbound == null ? 0 : outbound.totalPendingWriteBytes());
+    }
+
+    long bytesSent() {
+        return bytesSent;
+    }
+}

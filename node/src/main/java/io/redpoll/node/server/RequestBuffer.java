@@ -1,0 +1,80 @@
+package io.redpoll.node.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.proto.bytes.GrowingBuffers;
+import org.jspecify.annotations.Nullable;
+
+/// The bytes that a client has sent and that have not run yet: an incomplete request, or requests that must wait.
+///
+/// They begin in the event loop's read buffer. What is left after a read moves to a buffer that grows with the received
+/// bytes, never with an announced length. Belongs to the client's event loop; other threads may read the sizes.
+final class RequestBuffer {
+    /// If more bytes than this at the start of a buffer have been processed, the rest is copied to a smaller buffer.
+    private static final int USED_BYTES_MAX = 64 * 1024;
+
+    private @Nullable ByteBuf buffer;
+
+    /// Whether `buffer` is the event loop's, which the next read reuses.
+    private boolean isBorrowed;
+
+    /// @param received belongs to this object from now on
+    void add(ByteBuf received) {
+        if (buffer == null) {
+            buffer = received;
+            isBorrowed = true;
+            return;
+        }
+        var grown = GrowingBuffers.makeRoom(buffer, received.readableBytes());
+        buffer = grown;
+        grown.writeBytes(received);
+        received.release();
+    }
+
+    /// The bytes, from the buffer's reader index on; null if there are none. The caller skips those that it has run.
+    @Nullable
+    ByteBuf get() {
+        return buffer;
+    }
+
+    /// Frees the bytes that were skipped, and copies the rest out of the event loop's buffer.
+    void compact(ByteBufAllocator allocator) {
+        var kept = buffer;
+        if (kept == null || !kept.isReadable()) {
+            release();
+        } else if (isBorrowed || kept.readerIndex() > kept.capacity() / 2 || kept.readerIndex() > USED_BYTES_MAX) {
+            var rest = allocator.directBuffer(Math.max(256, kept.readableBytes()));
+            rest.writeBytes(kept);
+            release();
+            buffer = rest;
+        }
+    }
+
+    /// Shares the bytes between two addresses; null unless they are so many that [#compact] will not reuse the buffer.
+    @Nullable
+    ByteBuf retain(long from, long to) {
+        var kept = buffer;
+        return kept == null || isBorrowed || to - from <= USED_BYTES_MAX
+                ? null
+                : kept.retainedSlice((int) (from - kept.memoryAddress()), (int) (to - from));
+    }
+
+    long bytes() {
+        var kept = buffer;
+        return kept == null ? 0 : kept.readableBytes();
+    }
+
+    long freeBytes() {
+        var kept = buffer;
+        return kept == null || isBorrowed ? 0 : kept.writableBytes();
+    }
+
+    void release() {
+        var kept = buffer;
+        buffer = null;
+        isBorrowed = false;
+        if (kept != null) {
+            kept.release();
+        }
+    }
+}
