@@ -1,7 +1,6 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
@@ -12,7 +11,6 @@ import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.HttpRequestGuard;
-import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.Runner;
 import io.redpoll.node.command.Session;
@@ -33,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 /// computes hash and slot. The second prefetches the bucket of each key into the CPU cache, and then its record. These
 /// loads do not depend on each other, so their cache misses overlap; commands that run one by one would wait for each
 /// miss. The third pass runs the commands in order.
+///
+/// The class is long so that all steps of a command can be read in their order. [Admission], [Router] and [Execution]
+/// have the rules of each step.
 public final class Dispatcher implements Runner {
     static final int NO_SLOT = Frame.NO_SLOT;
 
@@ -76,15 +77,10 @@ public final class Dispatcher implements Runner {
     private final BlockedClientWaker blocked;
     private final DispatcherServices control;
     private final DispatchContext shared;
-    private final KeyPositions positions = new KeyPositions();
     private final SessionWatches watchedKeys;
     private final TransactionDispatcher transactions;
-    private final MovingKeys moving;
+    private final Router router;
     private final MemoryBackPressure memory;
-
-    /// The map that was used to route the batch's commands. If it has changed since, a command is routed again when its
-    /// slot is locked.
-    private SlotMap slots;
 
     private @Nullable Call current;
     private boolean executing;
@@ -122,9 +118,9 @@ public final class Dispatcher implements Runner {
         var recorder = new CommandJournaller(shared.journal());
         this.held = new HeldSlots(keyspace.locks(), shared.longCommands());
         this.handoff = new LoopHandoff(shared, held);
-        this.moving = new MovingKeys(access, shared.keysInTransit());
+        var moving = new MovingKeys(access, shared.keysInTransit());
+        this.router = new Router(state, held, moving);
         this.memory = new MemoryBackPressure(keyspace.evictionLimit());
-        this.slots = state.slots();
         this.ready = new ReadyKeys(shared.keyWaits());
         this.execution = new Execution(shared, access, recorder, notifier, ready, counters);
         this.watchedKeys = new SessionWatches(state, shared.watches(), access, held);
@@ -159,13 +155,17 @@ public final class Dispatcher implements Runner {
         return handoff;
     }
 
+    Router router() {
+        return router;
+    }
+
     Access access() {
         return access;
     }
 
     /// Frees the heap memory that was allocated for a command with very many keys.
     void forgetKeys() {
-        positions.clear();
+        router.positions().clear();
         access.forgetSources();
     }
 
@@ -203,7 +203,7 @@ public final class Dispatcher implements Runner {
 
     private int runBatch(Session session, Requests requests) {
         nowMs = clock.nowMs();
-        slots = state.slots();
+        router.beginBatch();
         memory.update(nowMs);
         int count = requests.count();
         prepare(session, requests, count);
@@ -427,13 +427,9 @@ public final class Dispatcher implements Runner {
             var key = keys[request];
             call.at(command.firstKey).point(key);
             int slot = key.slot();
-            routeTo(slot, command, session);
+            router.routeTo(slot, command, session);
             makeRoom(call);
-            held.hold(slot);
-            requireStillLeader(slot, command, session);
-            if (mayHaveMoved(slot)) {
-                requireKeys(command, call, session);
-            }
+            router.lockSlot(slot, call);
             runHeld(call, command.handler, slot, requests, request);
             serveReady();
             return;
@@ -443,9 +439,7 @@ public final class Dispatcher implements Runner {
             held.release();
             if (command.isWrite) {
                 makeRoom(call);
-                held.holdAll();
-                requireStillLeader(NO_SLOT, command, session);
-                requireNothingFrozen();
+                router.lockAll(call);
             }
             runHeld(call, handler, NO_SLOT, requests, request);
             serveReady();
@@ -454,14 +448,9 @@ public final class Dispatcher implements Runner {
         }
         held.begin();
         makeRoom(call);
-        addSlots(command, call);
+        router.addSlots(command, call);
         touchKeys(call);
-        route(command, session);
-        lock(command);
-        requireStillLeader(held.onlySlot(), command, session);
-        if (positions.count() > 0 && mayHaveMoved(call.at(positions.at(0)).slot())) {
-            requireKeys(command, call, session);
-        }
+        router.lockAdded(call);
         runHeld(call, handler, held.onlySlot(), requests, request);
         serveReady();
         held.release();
@@ -469,6 +458,7 @@ public final class Dispatcher implements Runner {
 
     /// Prefetches the records of several keys together, so that their cache misses overlap.
     private void touchKeys(Call call) {
+        var positions = router.positions();
         int count = Math.min(positions.count(), touched.length);
         if (count >= TOUCH_MIN) {
             for (int i = 0; i < count; i++) {
@@ -488,96 +478,6 @@ public final class Dispatcher implements Runner {
         boolean isMovable = command.hasKeys() && (command.mayMoveToWorker() || command.group() == Group.SCRIPTING);
         if (!isMovable || command.has(Flag.BLOCKING)) {
             throw CommandException.tooManyArguments(command.name, ARGUMENTS_OF_STAYING_MAX);
-        }
-    }
-
-    /// Locks the slots that were added, or all slots if the command may use keys in other slots.
-    private void lock(Command command) {
-        if (command.looksElsewhere && !state.isClusterEnabled()) {
-            held.holdAll();
-        } else {
-            held.lockAdded();
-        }
-    }
-
-    private void addSlots(Command command, Call call) {
-        command.findKeys(call, positions);
-        for (int i = 0; i < positions.count(); i++) {
-            held.add(call.at(positions.at(i)).slot());
-        }
-    }
-
-    /// In cluster mode: checks that all keys of the command are in one slot, and that this node serves it.
-    private void route(Command command, Session session) {
-        if (!state.isClusterEnabled() || positions.count() == 0) {
-            return;
-        }
-        if (!held.isOneSlot()) {
-            throw CommandException.CROSS_SLOT;
-        }
-        routeTo(held.firstAdded(), command, session);
-    }
-
-    private void routeTo(int slot, Command command, Session session) {
-        if (state.isClusterEnabled()) {
-            var elsewhere = Route.check(slot, command, session, state);
-            if (elsewhere != null) {
-                throw elsewhere;
-            }
-        }
-    }
-
-    /// Checks again, with the lock held, that this node may write. This is needed because a thread that stops writes
-    /// first sets the restriction, and then takes and releases each lock.
-    ///
-    /// @param slot the command's slot; [#NO_SLOT] if the command works on more than one
-    void requireStillLeader(int slot, Command command, Session session) {
-        int restrictions = state.restrictions();
-        if (!command.isWrite
-                || (restrictions & (ServingState.FOLLOWER | ServingState.LOADING | ServingState.STANDS_STILL)) == 0) {
-            return;
-        }
-        var refused = Route.checkLeader(restrictions, slot, command, session, state);
-        if (refused != null) {
-            held.release();
-            throw refused;
-        }
-    }
-
-    /// Holds the command back if any slot is frozen. Called with all locks held, before a command that may change any
-    /// key.
-    void requireNothingFrozen() {
-        int restrictions = state.restrictions();
-        if ((restrictions & (ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) != 0) {
-            held.release();
-            throw Route.whileFrozen(restrictions);
-        }
-    }
-
-    /// Whether a command must be routed again now that its slot is locked. That is the case if the slot's keys are
-    /// moving, if the map has changed since routing, or if this node has stepped down and the map does not show it
-    /// yet.
-    boolean mayHaveMoved(int slot) {
-        return state.isClusterEnabled()
-                && (slots != state.slots()
-                        || !slots.isSettled(slot)
-                        || (state.is(ServingState.FOLLOWER) && slots.isMaster()));
-    }
-
-    /// Routes a command again with its slot locked. If the slot's keys are moving, the route depends on which keys are
-    /// here.
-    private void requireKeys(Command command, Call call, Session session) {
-        moving.begin();
-        moving.add(call);
-        requireKeys(moving, command, session);
-    }
-
-    /// @param keys the keys of a command, or of all commands of a transaction
-    void requireKeys(MovingKeys keys, Command command, Session session) {
-        var elsewhere = Route.checkKeys(keys, command, session, state);
-        if (elsewhere != null) {
-            held.release();
-            throw elsewhere;
         }
     }
 
@@ -654,14 +554,12 @@ public final class Dispatcher implements Runner {
         execution.run(call, handler, slot, start, (int) (requests.end(request) - requests.start(request)), nowMs);
     }
 
-    // Queues a command of a transaction.
-
+    /// Queues a command of a transaction.
     private void queue(Session session, Command command, Call call, Requests requests, int request) {
         requireFewArguments(command, call);
         if (command.hasKeys() && state.isClusterEnabled()) {
             held.begin();
-            addSlots(command, call);
-            route(command, session);
+            router.addRouted(session, command, call);
             held.release();
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
@@ -682,16 +580,6 @@ public final class Dispatcher implements Runner {
         long start = queued.isInline(index) ? 0 : queued.start(index);
         int length = (int) (queued.end(index) - queued.start(index));
         execution.runInGroup(call, slotOf(command, call), start, length, nowMs);
-    }
-
-    /// Adds the slots of a queued command to the set of slots to lock. In cluster mode, all commands of a transaction
-    /// must work on one slot, which this node serves.
-    ///
-    /// @return that slot; [#NO_SLOT] if cluster mode is off or the command has no keys
-    int addRouted(Session session, Command command, Call call) {
-        addSlots(command, call);
-        route(command, session);
-        return state.isClusterEnabled() && positions.count() > 0 ? held.firstAdded() : NO_SLOT;
     }
 
     static int slotOf(Command command, Call call) {

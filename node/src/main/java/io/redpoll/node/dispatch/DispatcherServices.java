@@ -135,7 +135,7 @@ final class DispatcherServices implements DispatchControl {
             throw refused;
         }
         if (held.holdsAll() && !isTransaction) {
-            dispatcher.requireNothingFrozen();
+            dispatcher.router().requireNothingFrozen();
         }
         access.holdsAllLocks(held.holdsAll());
         if (!isTransaction) {

@@ -224,7 +224,7 @@ final class ScriptDispatcher implements ScriptCalls {
             if (!held.holds(slot)) {
                 takeAnother(slot, command);
             }
-            if (dispatcher.mayHaveMoved(slot)) {
+            if (dispatcher.router().mayHaveMoved(slot)) {
                 requireHere(key, command);
             }
         }

@@ -190,7 +190,7 @@ final class TransactionDispatcher {
             mayReplicate |= command.has(Flag.MAY_REPLICATE) && command.mayWrite(callOf(session, command, i));
             everything |= command.looksElsewhere || command.group() == Group.SCRIPTING;
             if (command.hasKeys()) {
-                int first = dispatcher.addRouted(session, command, callOf(session, command, i));
+                int first = dispatcher.router().addRouted(session, command, callOf(session, command, i));
                 slot = first == Dispatcher.NO_SLOT ? slot : first;
             } else {
                 everything |= command.isWrite || command.isRead;
@@ -199,7 +199,7 @@ final class TransactionDispatcher {
         if (everything) {
             held.holdAll();
             access.holdsAllLocks(true);
-            dispatcher.requireNothingFrozen();
+            dispatcher.router().requireNothingFrozen();
         } else {
             held.lockAdded();
         }
@@ -207,9 +207,9 @@ final class TransactionDispatcher {
             throw Route.LATER; // as for a write: the thread that stops writes takes and releases each lock afterwards
         }
         if (write != null) {
-            dispatcher.requireStillLeader(slot, write, session);
+            dispatcher.router().requireStillLeader(slot, write, session);
         }
-        if (slot != Dispatcher.NO_SLOT && dispatcher.mayHaveMoved(slot)) {
+        if (slot != Dispatcher.NO_SLOT && dispatcher.router().mayHaveMoved(slot)) {
             requireKeys(session, write);
         }
     }
@@ -229,7 +229,7 @@ final class TransactionDispatcher {
             }
         }
         if (last != null && moving.slot() != Dispatcher.NO_SLOT) {
-            dispatcher.requireKeys(moving, last, session);
+            dispatcher.router().requireKeys(moving, last, session);
         }
     }
 
