@@ -11,9 +11,9 @@ import io.redpoll.proto.rpc.ReleaseReply;
 import io.redpoll.proto.rpc.ReleaseRequest;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.Events;
-import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
+import io.redpoll.sentinel.raft.RaftDirectory;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -89,7 +89,7 @@ record AssignedGroup(Member self, List<Member> others) {
     /// Deletes the data of the former group if this sentinel waits for a new one.
     void forgetFormer(Path directory) throws IOException {
         if (others.isEmpty()) {
-            ControlGroup.deleteData(directory.resolve("raft"));
+            new RaftDirectory(directory.resolve("raft")).delete();
         }
     }
 

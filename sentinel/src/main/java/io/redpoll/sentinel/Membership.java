@@ -86,13 +86,13 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Does all that needs no other sentinel.
     void prepare() throws IOException, InterruptedException {
-        group.setAsideIfDamaged().ifPresent(events::note);
-        if (group.hasData()) {
+        group.directory().setAsideIfDamaged().ifPresent(events::note);
+        if (group.directory().hasData()) {
             try {
                 startRaft();
                 return;
             } catch (DamagedLogException damaged) {
-                events.note(group.setAside(String.valueOf(damaged.getMessage())));
+                events.note(group.directory().setAside(String.valueOf(damaged.getMessage())));
             }
         }
         if (isDiscovering()) {
@@ -118,7 +118,7 @@ final class Membership implements StateListener, AutoCloseable {
         var members = initial.members().await();
         search = new GroupSearch(
                 members.stream().filter(member -> !member.equals(group.self())).toList(), initial.leaving(), channels);
-        if (group.hasData()) {
+        if (group.directory().hasData()) {
             group.start(members, List.of());
         } else if (isDiscovering()) {
             group.startAlone(self.get().getId());

@@ -54,7 +54,7 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
     /// A sentinel with data must not look like a new one while it reads its log.
     @Override
     public void group(GroupRequest request, StreamObserver<GroupReply> replies) {
-        if (!group.isStarted() && group.hasData()) {
+        if (!group.isStarted() && group.directory().hasData()) {
             replies.onError(starting());
             return;
         }

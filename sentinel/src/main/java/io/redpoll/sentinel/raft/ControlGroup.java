@@ -2,8 +2,6 @@ package io.redpoll.sentinel.raft;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Channel;
-import io.redpoll.proto.file.DurableFile;
-import io.redpoll.proto.file.PrivateFiles;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
@@ -13,8 +11,6 @@ import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.sentinel.state.UnknownChangeException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -29,18 +25,14 @@ import java.util.function.Predicate;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.FileUtils;
-import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /// The Raft group of the sentinels, as one of its members: the common state, and a way to change it.
 ///
 /// This object and its listeners stay when the sentinel [moves][#move] to another group. Before the start, the state is
-/// empty and there is no leader. Safe for use by any thread.
+/// empty and there is no leader. Safe for use by any thread. The class is long because it is the only way to the
+/// Raft server, which a move replaces at any time.
 public final class ControlGroup implements AutoCloseable {
-    /// The file with the peer id. It is next to the Raft directory, because that directory must contain only Raft's own
-    /// files.
-    private static final String PEER_FILE = "sentinel.peer";
 
     /// The timeout for transferring the leadership.
     private static final long LEADERSHIP_MS_MAX = 3_000;
@@ -66,7 +58,7 @@ public final class ControlGroup implements AutoCloseable {
     public static final String TOO_MANY_CHANGES =
             "this sentinel has changed its group too often, and must be restarted to do it again";
 
-    private final Path directory;
+    private final RaftDirectory directory;
     private final PeerServer peerServer;
     private final Function<Member, Channel> channels;
     private final Timing timing;
@@ -111,7 +103,7 @@ public final class ControlGroup implements AutoCloseable {
             Timing timing,
             Semaphore groupChanges) {
         this.groupChanges = groupChanges;
-        this.directory = directory;
+        this.directory = new RaftDirectory(directory);
         this.self = self;
         this.peerServer = peerServer;
         this.channels = channels;
@@ -119,39 +111,15 @@ public final class ControlGroup implements AutoCloseable {
         this.recovery = Thread.ofVirtual().name("log recovery").unstarted(new LogRecovery(this, directory));
     }
 
-    /// Moves the data out of the way if one of its files is damaged. This sentinel then starts like one that has lost
-    /// its disk. Call it before the start.
-    ///
-    /// @return a line for the log; empty if nothing is damaged
-    public Optional<String> setAsideIfDamaged() throws IOException {
-        var damaged = hasData()
-                ? LogCheck.damagedFile(directory, directory.resolveSibling(PEER_FILE))
-                : Optional.<Path>empty();
-        if (damaged.isEmpty()) {
-            return Optional.empty();
-        }
-        return Optional.of(setAside("The Raft log is damaged at " + damaged.get()));
-    }
-
-    /// Moves the data out of the way, and returns a line for the log.
-    public String setAside(String reason) throws IOException {
-        var aside = directory.resolveSibling(directory.getFileName() + ".damaged");
-        FileUtils.deleteFully(aside);
-        Files.move(directory, aside);
-        DurableFile.forceDirectoryOf(directory);
-        return reason + ". This sentinel has moved it to " + aside + ", and starts as a new member. Check the disk";
-    }
-
     /// Starts this member with the data in its directory. Without data, it founds the group or waits to be added.
     ///
     /// @param founders the first members of the group, this one included; the same on every sentinel
     /// @param existing the members of a group that this sentinel must enter; empty if it is a founder or has data
     public synchronized void start(List<Member> founders, List<Peer> existing) throws IOException {
-        var file = directory.resolveSibling(PEER_FILE);
         var first = existing.isEmpty() ? Member.founders(founders) : existing;
         var id = self.founder().id();
-        if (hasData()) {
-            open(Files.readString(file).strip(), first);
+        if (directory.hasData()) {
+            open(directory.peerId(), first);
         } else {
             create(existing.isEmpty() ? id : unique(id), first);
         }
@@ -183,26 +151,12 @@ public final class ControlGroup implements AutoCloseable {
             instance = null;
             former.close();
         }
-        deleteData(directory);
-    }
-
-    /// Deletes the data of a group. The directory is renamed first, so that a crash leaves no part of a log.
-    public static void deleteData(Path directory) throws IOException {
-        var dropped = directory.resolveSibling(directory.getFileName() + ".dropped");
-        FileUtils.deleteFully(dropped);
-        if (Files.exists(directory)) {
-            Files.move(directory, dropped);
-            DurableFile.forceDirectoryOf(directory);
-            FileUtils.deleteFully(dropped);
-        }
+        directory.delete();
     }
 
     private synchronized void create(String id, List<Peer> firstPeers) throws IOException {
         requireOpen();
-        PrivateFiles.createDirectories(directory);
-        var file = directory.resolveSibling(PEER_FILE);
-        DurableFile.write(file, (id + "\n").getBytes(StandardCharsets.UTF_8));
-        MD5FileUtil.saveMD5File(file.toFile(), MD5FileUtil.computeMd5ForFile(file.toFile()));
+        directory.create(id);
         open(id, firstPeers);
     }
 
@@ -211,7 +165,7 @@ public final class ControlGroup implements AutoCloseable {
         var own = new Peer(id, self);
         var transport = new RaftTransport(channels, timing.electionMsMax);
         transport.moved(own);
-        instance = new RaftInstance(directory, own, firstPeers, peerServer, transport, timing, shown.ofNewLog());
+        instance = new RaftInstance(directory.path(), own, firstPeers, peerServer, transport, timing, shown.ofNewLog());
         suspendedIn = null;
         if (recovery.getState() == Thread.State.NEW) {
             recovery.start();
@@ -300,6 +254,10 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
+    public RaftDirectory directory() {
+        return directory;
+    }
+
     public boolean isStarted() {
         return instance != null;
     }
@@ -319,14 +277,6 @@ public final class ControlGroup implements AutoCloseable {
     private boolean isStopped() {
         var running = instance;
         return running == null || running.server.getLifeCycleState().isClosingOrClosed();
-    }
-
-    public boolean hasData() {
-        return hasData(directory);
-    }
-
-    static boolean hasData(Path directory) {
-        return Files.isDirectory(directory.resolve(RaftInstance.GROUP.getUuid().toString()));
     }
 
     static RaftGroup group(List<Peer> peers) {

@@ -70,7 +70,7 @@ final class RaftInstance implements AutoCloseable {
         PrivateFiles.createDirectories(directory);
         machine.listen(listener);
         machine.listen(new PrivateLog(directory.resolve(GROUP.getUuid().toString())));
-        boolean isKnown = ControlGroup.hasData(directory);
+        boolean isKnown = new RaftDirectory(directory).hasData();
         var founders = firstPeers.contains(self) ? firstPeers : List.<Peer>of();
         var properties = properties(directory, timing, !isKnown && founders.size() == 1);
         var parameters = RaftTransportType.select(transport, properties);
