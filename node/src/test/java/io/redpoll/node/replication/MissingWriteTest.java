@@ -1,0 +1,159 @@
+package io.redpoll.node.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.redpoll.testing.Ports;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Nodes whose data lacks a write of the journal, because they could not apply it.
+@Tag("slow")
+class MissingWriteTest {
+    private static final String[] AOF = {"--appendonly", "yes", "--appendfsync", "no"};
+
+    @TempDir
+    Path directory;
+
+    private final TestNodes nodes = new TestNodes();
+    private final int portA = Ports.take();
+    private final int portB = Ports.take();
+    private final int portC = Ports.take();
+
+    private TestNode start(String name, int port, String... words) {
+        return nodes.start(directory.resolve(name), port, words);
+    }
+
+    @AfterEach
+    void stopAll() {
+        nodes.close();
+    }
+
+    @Test
+    void aReplicaThatCannotApplyAWriteMayNotLead() {
+        var a = start("a", portA);
+        var b = start("b", portB, "--databases", "4");
+        b.replicaOf(a);
+        a.call("SELECT 9");
+        a.call("SET k 1");
+        TestNode.await("the replica to notice", () -> !b.status().getCaughtUp());
+    }
+
+    @Test
+    void aReplicaThatCouldNotApplyAWriteTakesAllDataOfItsNextMaster() throws Exception {
+        try (var first = new FakeLeader();
+                var second = new FakeLeader()) {
+            var a = start("a", portA);
+            a.call("REPLICAOF 127.0.0.1 " + first.port);
+            var stream = first.next();
+            stream.welcome();
+            stream.snapshot("", false, true);
+            TestNode.await("the link", () -> a.status().getLinkUp());
+            stream.frames(1000, FakeLeader.frame(FakeLeader.command("COMMAND-OF-NEXT-VERSION")), false);
+            TestNode.await("the replica to notice", () -> !a.status().getCaughtUp());
+
+            a.call("REPLICAOF 127.0.0.1 " + second.port);
+            assertEquals(0, second.next().hello().getHistoryCount());
+        }
+    }
+
+    @Test
+    void aRestartDoesNotHideThatAWriteCouldNotBeApplied() {
+        var a = start("a", portA);
+        var withRdb = start("b", portB, "--databases", "4");
+        var withAof = start("c", portC, "--databases", "4", "--appendonly", "yes");
+        withRdb.replicaOf(a);
+        withAof.replicaOf(a);
+        a.call("SELECT 9");
+        a.call("SET k 1");
+        TestNode.await(
+                "the replicas to notice",
+                () -> !withRdb.status().getCaughtUp() && !withAof.status().getCaughtUp());
+        assertEquals("OK", withRdb.call("SAVE"));
+        withAof.call("BGREWRITEAOF");
+        TestNode.await("the rewrite to end", () -> !withAof.rewriter.isRunning());
+        nodes.stop(withRdb);
+        nodes.stop(withAof);
+        for (var again : List.of(start("b", portB), start("c", portC, "--appendonly", "yes"))) {
+            again.replicaOf(a);
+            again.call("SELECT 9");
+            assertEquals("1", again.call("GET k"));
+        }
+    }
+
+    @Test
+    void aReplicaWhoseFileHasAWriteThatFailsTakesAllDataOfItsMaster() throws Exception {
+        try (var first = new FakeLeader();
+                var second = new FakeLeader()) {
+            var a = start("a", portA, "--appendonly", "yes");
+            a.call("REPLICAOF 127.0.0.1 " + first.port);
+            var stream = first.next();
+            stream.welcome();
+            stream.snapshot("", false, true);
+            TestNode.await(
+                    "the data to be on disk", () -> !a.follower().leader().mayReplace());
+            stream.frames(1000, FakeLeader.frame(FakeLeader.command("SET", "k", "1", "OPTION-OF-NEXT-VERSION")), false);
+            TestNode.await("the replica to notice", () -> !a.status().getCaughtUp());
+
+            nodes.stop(a);
+            var again = start("a", portA, "--appendonly", "yes");
+            assertFalse(again.status().getCaughtUp());
+            again.call("REPLICAOF 127.0.0.1 " + second.port);
+            assertEquals(0, second.next().hello().getHistoryCount());
+        }
+    }
+
+    @Test
+    void replicasOfAMasterThatLacksAWriteLoseIt() {
+        var a = start("a", portA);
+        var b = start("b", portB, "--databases", "4", "--appendonly", "yes");
+        var c = start("c", portC);
+        b.replicaOf(a);
+        c.replicaOf(a);
+        a.call("SELECT 9");
+        a.call("SET k 1");
+        TestNode.await("the replica to notice", () -> !b.status().getCaughtUp());
+        c.awaitSync(a);
+        TestNode.await("the first rewrite to end", () -> !b.rewriter.isRunning());
+        long rewrites = b.rewriter.count();
+        assertEquals("OK", b.call("REPLICAOF NO ONE"));
+        c.replicaOf(b);
+        c.call("SELECT 9");
+        assertEquals("nil", c.call("GET k"));
+
+        TestNode.await("the write to leave the file", () -> b.rewriter.count() > rewrites);
+        nodes.stop(b);
+        var again = start("b", portB, "--appendonly", "yes");
+        again.call("SELECT 9");
+        assertEquals("nil", again.call("GET k"));
+    }
+
+    @Test
+    void replicasThatFollowedItBeforeLoseItToo() throws IOException {
+        var a = start("a", portA);
+        var b = start("b", portB, "--databases", "4");
+        var c = start("c", portC);
+        b.replicaOf(a);
+        c.replicaOf(b);
+        try (var redis = new RespFollower(portB)) {
+            redis.psync("?", -1);
+            a.call("SELECT 9");
+            a.call("SET k 1");
+            c.call("SELECT 9");
+            TestNode.await("the write", () -> c.call("GET k").equals("1"));
+            assertEquals("SELECT 9", redis.next());
+            assertEquals("SET k 1", redis.next());
+
+            assertEquals("OK", b.call("REPLICAOF NO ONE"));
+            TestNode.await("the write to go", () -> c.call("GET k").equals("nil"));
+            try (var again = new RespFollower(portB)) {
+                assertEquals("+FULLRESYNC", again.psync(redis.id, redis.offset + 1));
+            }
+        }
+    }
+}
