@@ -95,7 +95,7 @@ final class AofBatch {
         int flags = Frame.flags(frame);
         long payload = Frame.payload(frame);
         if ((flags & Frame.EPOCH) != 0) {
-            var begun = Journal.epochOf(frame, position);
+            var begun = Frame.epochOf(frame, position);
             epoch = begun.epoch();
             put(bytes(Annotation.epoch(epoch, position, begun.coordinator())));
         } else if ((flags & Frame.NOOP) != 0) {

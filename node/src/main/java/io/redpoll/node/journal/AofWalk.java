@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /// A record whose length points beyond the file is torn only if the announced bytes are missing, too; otherwise one
 /// damaged digit would silently cut off everything after it.
 ///
-/// Not thread-safe; runs once.
+/// Not thread-safe; runs once. The class is long because these cases are told apart by one state: the place in the
+/// file, the batch and its checksum.
 final class AofWalk {
     private static final int WARNINGS_MAX = 20;
 

@@ -4,17 +4,13 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalConfig.Fsync;
 import io.redpoll.node.metrics.Clock;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The thread that writes the journal to the append-only file, and the files that make up the log.
+/// The thread that writes the journal to the append-only file, which consists of the files of an [AofDirectory].
 ///
 /// ## When it writes
 ///
@@ -30,15 +26,8 @@ import org.jspecify.annotations.Nullable;
 /// If the disk is full and the [DiskReserve] is used up, the thread waits for room, and then continues in the middle of
 /// its batch. Any other I/O error is fatal.
 ///
-/// ## Files without a base
-///
-/// Increments (files of commands) are valid once the manifest lists them. After [Journal#resetTo], and when
-/// `appendonly` is switched on at runtime, new increments are useless without a base that has the data before them. So
-/// until the first rewrite is committed, they have temporary names, the previous files remain the valid log, and
-/// [FileProgress#durable()] is 0.
-///
-/// The writer's thread owns `current`, `batch` and `reader`. The manifest is guarded by `files`, and the rewrites by
-/// this object's monitor.
+/// The writer's thread owns `current`, `batch` and `reader`. This object's monitor guards the rewrites. The class is
+/// long because writing, flushing and the switch to the next increment share that thread and its position.
 public final class AofWriter implements AutoCloseable {
     private static final int BATCHES_AT_ONCE = 64;
 
@@ -63,11 +52,9 @@ public final class AofWriter implements AutoCloseable {
     private final Journal journal;
     private final Disk disk;
     private final Clock clock;
-    private final Path directory;
-    private final String prefix;
     private final Consumer<IOException> fatal;
     private final Thread thread;
-    private final Object files = new Object();
+    private final AofDirectory files;
 
     private volatile JournalConfig config;
     private volatile Reader reader;
@@ -97,13 +84,7 @@ public final class AofWriter implements AutoCloseable {
     /// The position up to which the files are on disk. Written by the thread that flushes them.
     private volatile long synced;
 
-    // Guarded by `files` once the writer's thread has started.
-    private Manifest manifest;
-    private final List<Manifest.Entry> loose = new ArrayList<>();
-
     private volatile long baselineBytes;
-    private volatile boolean anchored;
-    private final AtomicLong earlierBytes = new AtomicLong();
 
     /// The latest rewrite, and the rewrite whose start position (its cut) the writer's thread has not reached yet.
     /// Written with this object's monitor held.
@@ -140,7 +121,7 @@ public final class AofWriter implements AutoCloseable {
             throws IOException {
         var writer = new AofWriter(journal, config, disk, clock, loaded.end(), loaded.epochs(), fatal);
         try {
-            writer.goOn(loaded);
+            writer.resume(loaded);
         } catch (IOException e) {
             writer.release();
             throw e;
@@ -156,7 +137,7 @@ public final class AofWriter implements AutoCloseable {
             throws IOException {
         var writer = new AofWriter(journal, config, disk, clock, journal.publishedEnd(), journal.epochs(), fatal);
         try {
-            writer.prepare(Manifest.read(disk, config.path(), config.appendFile()));
+            writer.files.open(Manifest.read(disk, config.path(), config.appendFile()));
         } catch (IOException e) {
             writer.release();
             throw e;
@@ -178,14 +159,12 @@ public final class AofWriter implements AutoCloseable {
         this.config = config;
         this.disk = disk;
         this.clock = clock;
-        this.directory = config.path();
-        this.prefix = config.appendFile();
+        this.files = new AofDirectory(disk, config.path(), config.appendFile());
         this.fatal = fatal;
         this.position = position;
         this.epochs = epochs;
-        this.manifest = Manifest.EMPTY;
         this.generation = journal.file().generation();
-        disk.createDirectories(directory);
+        disk.createDirectories(config.path());
         var opened = journal.reader(position, false);
         if (opened == null) {
             throw new IllegalStateException("the journal ends at %d, not at %d".formatted(journal.end(), position));
@@ -197,32 +176,12 @@ public final class AofWriter implements AutoCloseable {
         journal.file().writtenTo(position, generation);
     }
 
-    private void prepare(Manifest found) throws IOException {
-        for (var name : disk.list(directory)) {
-            if (name.startsWith(Manifest.TEMPORARY + prefix)) {
-                disk.delete(directory.resolve(name));
-            }
-        }
-        manifest = found.withoutHistory(disk, directory, prefix);
-    }
-
-    private void goOn(AofLoadResult loaded) throws IOException {
-        prepare(loaded.files().manifest());
-        anchored = true;
+    private void resume(AofLoadResult loaded) throws IOException {
+        files.openComplete(loaded.files().manifest());
         synced = position;
-        for (var entry : manifest.increments()) {
-            earlierBytes.addAndGet(disk.size(directory.resolve(entry.name())));
-        }
-        if (manifest.base() != null) {
-            earlierBytes.addAndGet(disk.size(directory.resolve(manifest.base().name())));
-        }
         if (loaded.files().mayAppend()) {
-            var last = manifest.increments().getLast();
-            var increment = IncrementalAofFile.reopen(
-                    disk, directory, last, loaded.files().crc());
+            current = files.reopenLast(loaded.files().crc());
             batch.beginFile(position, epochs.epoch());
-            earlierBytes.addAndGet(-increment.bytes());
-            current = increment;
         } else {
             tellTime();
             current = addIncrement();
@@ -255,7 +214,7 @@ public final class AofWriter implements AutoCloseable {
         var begun = new BaseRewrite(
                 this,
                 disk,
-                directory.resolve(Manifest.TEMPORARY + prefix + "." + offset + ".base.aof"),
+                files.temporaryBase(offset),
                 asRdb,
                 offset,
                 journal.epochs().before(offset),
@@ -278,7 +237,7 @@ public final class AofWriter implements AutoCloseable {
     /// Whether the files contain all data. After `appendonly` was switched on, and after a full resynchronization, this
     /// is false until the first rewrite.
     public boolean isComplete() {
-        return anchored && !reader.isLost();
+        return files.isComplete() && !reader.isLost();
     }
 
     /// Whether a rewrite should begin automatically: because the file has outgrown `auto-aof-rewrite-percentage` and
@@ -301,7 +260,7 @@ public final class AofWriter implements AutoCloseable {
     /// `aof_current_size`: bytes of the base and all increments.
     public long bytes() {
         var increment = current;
-        return earlierBytes.get() + (increment == null ? 0 : increment.bytes());
+        return files.closedBytes() + (increment == null ? 0 : increment.bytes());
     }
 
     /// `aof_base_size`: bytes after the last rewrite, or at the start.
@@ -449,7 +408,7 @@ public final class AofWriter implements AutoCloseable {
                     || cut.generation() != journal.file().generation()) {
                 return false;
             }
-            anchored = false; // before the reader changes, see isComplete()
+            files.markIncomplete(); // before the reader changes, see isComplete()
             reader.close();
             reader = cut.reader();
         }
@@ -458,9 +417,7 @@ public final class AofWriter implements AutoCloseable {
         if (old != null) {
             old.close();
         }
-        synchronized (files) {
-            removeLoose(loose.size());
-        }
+        files.deleteUnlisted();
         current = null;
         generation = cut.generation();
         position = cut.offset();
@@ -502,7 +459,7 @@ public final class AofWriter implements AutoCloseable {
             }
             int size = Frame.size(frame);
             if ((Frame.flags(frame) & Frame.EPOCH) != 0) {
-                learn(Journal.epochOf(frame, position));
+                learn(Frame.epochOf(frame, position));
             }
             if (current != null && !batch.add(frame, position)) {
                 flush();
@@ -549,15 +506,13 @@ public final class AofWriter implements AutoCloseable {
         sync();
         synchronized (files) {
             var old = current;
-            if (old != null
-                    && position == incrementBeganAt
-                    && manifest.increments().size() > INCREMENTS_MAX) {
+            if (old != null && position == incrementBeganAt && files.incrementCount() > INCREMENTS_MAX) {
                 cut.rotatedTo(old.entry());
             } else {
                 var entry = addIncrement().entry(); // may flush the old file while it waits for room
                 if (old != null) {
                     old.close();
-                    earlierBytes.addAndGet(old.bytes());
+                    files.closed(old);
                 }
                 cut.rotatedTo(entry);
             }
@@ -572,25 +527,16 @@ public final class AofWriter implements AutoCloseable {
 
     /// Creates the increment that begins at `position`.
     private IncrementalAofFile addIncrement() throws IOException {
-        var entry = loose.isEmpty()
-                ? manifest.nextIncrement(prefix)
-                : Manifest.incrementOf(prefix, loose.getLast().sequence() + 1);
-        var fresh = directory.resolve(Manifest.TEMPORARY + entry.name());
+        var entry = files.nextIncrement();
+        var fresh = files.temporaryPathOf(entry);
         disk.delete(fresh);
         var file = retryUntilThereIsRoom(() -> disk.append(fresh));
         var increment =
                 IncrementalAofFile.create(file, entry, position, epochs.before(position), batch, this::awaitRoom);
         isWaitingForRoom = false;
-        if (anchored) {
-            disk.rename(fresh, directory.resolve(entry.name()));
-            disk.syncDirectory(directory);
-            manifest = manifest.withIncrement(entry);
-            retryUntilThereIsRoom(() -> {
-                manifest.save(disk, directory, prefix);
-                return manifest;
-            });
-        } else {
-            loose.add(entry);
+        files.add(entry);
+        if (files.isComplete()) {
+            retryUntilThereIsRoom(files::saveManifest);
         }
         incrementBeganAt = position;
         current = increment;
@@ -613,13 +559,6 @@ public final class AofWriter implements AutoCloseable {
         }
     }
 
-    private void removeLoose(int count) throws IOException {
-        for (var entry : loose.subList(0, count)) {
-            disk.delete(directory.resolve(Manifest.TEMPORARY + entry.name()));
-        }
-        loose.subList(0, count).clear();
-    }
-
     /// Called by the thread that wrote the base, once the base is on disk.
     void commit(BaseRewrite done) throws IOException {
         awaitRotation(done);
@@ -628,7 +567,8 @@ public final class AofWriter implements AutoCloseable {
                 throw new IOException("a full resynchronization has replaced the rewrite");
             }
             try {
-                install(done);
+                files.install(done);
+                baselineBytes = bytes();
             } catch (IOException e) {
                 // Files may have been renamed without an update of the manifest. Only a restart can recover from that.
                 fail(e);
@@ -654,37 +594,6 @@ public final class AofWriter implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         }
-    }
-
-    private void install(BaseRewrite done) throws IOException {
-        var first = done.first();
-        var base = manifest.nextBase(prefix, done.isRdb());
-        disk.rename(done.path(), directory.resolve(base.name()));
-        List<Manifest.Entry> kept;
-        if (anchored) {
-            kept = manifest.increments()
-                    .subList(
-                            manifest.increments().indexOf(first),
-                            manifest.increments().size());
-        } else {
-            removeLoose(loose.indexOf(first));
-            for (var entry : loose) {
-                disk.rename(directory.resolve(Manifest.TEMPORARY + entry.name()), directory.resolve(entry.name()));
-            }
-            kept = List.copyOf(loose);
-            loose.clear();
-        }
-        disk.syncDirectory(directory);
-        manifest = manifest.rebased(base, kept);
-        manifest.save(disk, directory, prefix);
-        anchored = true;
-        manifest = manifest.withoutHistory(disk, directory, prefix);
-        long earlier = done.bytes();
-        for (var entry : kept.subList(0, kept.size() - 1)) {
-            earlier += disk.size(directory.resolve(entry.name()));
-        }
-        earlierBytes.set(earlier);
-        baselineBytes = bytes();
     }
 
     private boolean isSecondOver() {
@@ -729,9 +638,8 @@ public final class AofWriter implements AutoCloseable {
         var increment = current;
         if (increment != null && synced < position) {
             // With other settings, the new records were acknowledged, so the file keeps them after an error.
-            if (anchored && config.fsync() == Fsync.ALWAYS) {
-                increment.syncOrTruncate(
-                        disk, directory.resolve(increment.entry().name()));
+            if (files.isComplete() && config.fsync() == Fsync.ALWAYS) {
+                increment.syncOrTruncate(disk, files.pathOf(increment.entry()));
             } else {
                 increment.sync();
             }
@@ -741,7 +649,7 @@ public final class AofWriter implements AutoCloseable {
     }
 
     private void publish() {
-        if (anchored && current != null && journal.file().durable() < synced) {
+        if (files.isComplete() && current != null && journal.file().durable() < synced) {
             journal.file().durableTo(synced, generation);
         }
     }

@@ -5,6 +5,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 
 /// The format of a record in memory and on its way to followers. Little-endian, aligned to 8 bytes.
 ///
@@ -88,5 +89,39 @@ public final class Frame {
     /// with the acquire in [#length(long)].
     static void publish(long frame, int length) {
         LENGTH.setRelease(ALL, frame, length);
+    }
+
+    /// Checks the structure of frames from a peer, so that they can be read safely.
+    ///
+    /// @throws IllegalArgumentException if the bytes are not whole frames
+    public static void requireWhole(long address, long length) {
+        long at = 0;
+        while (at < length) {
+            int payload = length - at < HEADER_BYTES ? 0 : length(address + at);
+            if (payload <= 0 || payload > length - at || sizeOf(payload) > length - at) {
+                throw new IllegalArgumentException("no complete frame at byte %d of %d".formatted(at, length));
+            }
+            if ((flags(address + at) & EPOCH) != 0 && !hasStorableEpoch(address + at)) {
+                throw new IllegalArgumentException("no epoch in the frame at byte %d".formatted(at));
+            }
+            at += sizeOf(payload);
+        }
+    }
+
+    private static boolean hasStorableEpoch(long frame) {
+        int nameBytes = length(frame) - Long.BYTES;
+        if (nameBytes < 0 || nameBytes > EpochTable.COORDINATOR_BYTES_MAX) {
+            return false;
+        }
+        var start = epochOf(frame, 0);
+        return EpochTable.isStorable(start.epoch(), start.coordinator());
+    }
+
+    /// Parses an EPOCH frame.
+    static EpochTable.Start epochOf(long frame, long position) {
+        long payload = payload(frame);
+        var name = new byte[length(frame) - Long.BYTES];
+        Memory.copy(payload + Long.BYTES, name, 0, name.length);
+        return new EpochTable.Start(Memory.getLong(payload), position, new String(name, StandardCharsets.UTF_8));
     }
 }

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// Chunks are freed when every reader has passed them and the chunks after them have `repl-backlog-size` bytes. The
 /// reader that frees a chunk clears it for reuse. If memory is short, [BacklogLimits] apply as well.
 ///
-/// Thread-safe, unless a method says who may call it.
+/// Thread-safe, unless a method says who may call it. Appending, reading and freeing are in one class, because each is
+/// right only together with the order in which the others use the chunks and the lock.
 public final class Journal implements AutoCloseable {
     /// The size of a chunk; a larger record gets a chunk of its own.
     static final int CHUNK_BYTES = 1 << 20;
@@ -244,7 +245,7 @@ public final class Journal implements AutoCloseable {
     ///     nothing was appended
     public long appendFrames(long offset, long address, long length) {
         requireEnd(offset);
-        requireFrames(address, length);
+        Frame.requireWhole(address, length);
         if (!isCopy) {
             isCopy = true;
         }
@@ -279,32 +280,6 @@ public final class Journal implements AutoCloseable {
         return isCopy;
     }
 
-    /// Checks the structure of frames from a peer, so that they can be read safely.
-    ///
-    /// @throws IllegalArgumentException if the bytes are not whole frames
-    public static void requireFrames(long address, long length) {
-        long at = 0;
-        while (at < length) {
-            int payload = length - at < Frame.HEADER_BYTES ? 0 : Frame.length(address + at);
-            if (payload <= 0 || payload > length - at || Frame.sizeOf(payload) > length - at) {
-                throw new IllegalArgumentException("no complete frame at byte %d of %d".formatted(at, length));
-            }
-            if ((Frame.flags(address + at) & Frame.EPOCH) != 0 && !hasStorableEpoch(address + at)) {
-                throw new IllegalArgumentException("no epoch in the frame at byte %d".formatted(at));
-            }
-            at += Frame.sizeOf(payload);
-        }
-    }
-
-    private static boolean hasStorableEpoch(long frame) {
-        int nameBytes = Frame.length(frame) - Long.BYTES;
-        if (nameBytes < 0 || nameBytes > EpochTable.COORDINATOR_BYTES_MAX) {
-            return false;
-        }
-        var start = epochOf(frame, 0);
-        return EpochTable.isStorable(start.epoch(), start.coordinator());
-    }
-
     private void appendGroup(long address, int group) {
         var chunk = current;
         long start = chunk.reserve(group);
@@ -329,19 +304,11 @@ public final class Journal implements AutoCloseable {
 
     private void learnEpoch(long frame, long position) {
         if ((Frame.flags(frame) & Frame.EPOCH) != 0) {
-            var start = epochOf(frame, position);
+            var start = Frame.epochOf(frame, position);
             if (epochs.follows(start.epoch(), start.coordinator())) {
                 epochs = epochs.with(start.epoch(), start.offset(), start.coordinator());
             }
         }
-    }
-
-    /// Parses an EPOCH frame.
-    static EpochTable.Start epochOf(long frame, long position) {
-        long payload = Frame.payload(frame);
-        var name = new byte[Frame.length(frame) - Long.BYTES];
-        Memory.copy(payload + Long.BYTES, name, 0, name.length);
-        return new EpochTable.Start(Memory.getLong(payload), position, new String(name, StandardCharsets.UTF_8));
     }
 
     /// The end of the last reservation: where the next record will begin.

@@ -6,7 +6,6 @@ import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
-import io.redpoll.node.journal.Journal;
 import io.redpoll.node.store.LoadLimit;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.Frames;
@@ -136,7 +135,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
 
     /// Keeps records out of the journal with which the append-only file could not be loaded.
     private void check(long address, int length) {
-        Journal.requireFrames(address, length);
+        Frame.requireWhole(address, length);
         try {
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
                 if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {

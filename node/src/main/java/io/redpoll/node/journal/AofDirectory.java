@@ -1,0 +1,165 @@
+package io.redpoll.node.journal;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// The files that make up the append-only file: a base, and the increments (files of commands) after it.
+///
+/// Increments are valid once the manifest lists them. After [Journal#resetTo], and when `appendonly` is switched on at
+/// runtime, new increments are useless without a base that has the data before them. So until the first rewrite is
+/// committed, they have temporary names, the previous files remain the valid log, and [FileProgress#durable()] is 0.
+///
+/// Thread-safe. A caller holds this object's monitor across steps between which no base may be installed.
+final class AofDirectory {
+    private final Disk disk;
+    private final Path directory;
+    private final String prefix;
+    private final AtomicLong closedBytes = new AtomicLong();
+
+    /// The increments that wait for their base.
+    private final List<Manifest.Entry> unlisted = new ArrayList<>();
+
+    private Manifest manifest = Manifest.EMPTY;
+    private volatile boolean isComplete;
+
+    /// @param prefix `appendfilename`
+    AofDirectory(Disk disk, Path directory, String prefix) {
+        this.disk = disk;
+        this.directory = directory;
+        this.prefix = prefix;
+    }
+
+    /// Deletes the temporary and the outdated files. The others stay until the first base is installed.
+    synchronized void open(Manifest found) throws IOException {
+        for (var name : disk.list(directory)) {
+            if (name.startsWith(Manifest.TEMPORARY + prefix)) {
+                disk.delete(directory.resolve(name));
+            }
+        }
+        manifest = found.withoutHistory(disk, directory, prefix);
+    }
+
+    /// Like [#open(Manifest)], for files from which the present data was loaded.
+    synchronized void openComplete(Manifest loaded) throws IOException {
+        open(loaded);
+        isComplete = true;
+        var base = manifest.base();
+        closedBytes.set(bytesOf(manifest.increments()) + (base == null ? 0 : disk.size(pathOf(base))));
+    }
+
+    /// Opens the last increment for appending.
+    ///
+    /// @param crc the checksum that its next annotation continues
+    synchronized IncrementalAofFile reopenLast(int crc) throws IOException {
+        var increment =
+                IncrementalAofFile.reopen(disk, directory, manifest.increments().getLast(), crc);
+        closedBytes.addAndGet(-increment.bytes());
+        return increment;
+    }
+
+    /// Whether the files that the manifest lists have all data, so that new increments continue them.
+    boolean isComplete() {
+        return isComplete;
+    }
+
+    void markIncomplete() {
+        isComplete = false;
+    }
+
+    /// The size of all files except the increment that is being written.
+    long closedBytes() {
+        return closedBytes.get();
+    }
+
+    void closed(IncrementalAofFile increment) {
+        closedBytes.addAndGet(increment.bytes());
+    }
+
+    synchronized int incrementCount() {
+        return manifest.increments().size();
+    }
+
+    synchronized Manifest.Entry nextIncrement() {
+        return unlisted.isEmpty()
+                ? manifest.nextIncrement(prefix)
+                : Manifest.incrementOf(prefix, unlisted.getLast().sequence() + 1);
+    }
+
+    /// Adds an increment that was created under its temporary name. If the files are complete, it is valid after
+    /// [#saveManifest()].
+    synchronized void add(Manifest.Entry increment) throws IOException {
+        if (isComplete) {
+            disk.rename(temporaryPathOf(increment), pathOf(increment));
+            disk.syncDirectory(directory);
+            manifest = manifest.withIncrement(increment);
+        } else {
+            unlisted.add(increment);
+        }
+    }
+
+    /// Returns what it has saved.
+    synchronized Manifest saveManifest() throws IOException {
+        manifest.save(disk, directory, prefix);
+        return manifest;
+    }
+
+    synchronized void deleteUnlisted() throws IOException {
+        deleteUnlisted(unlisted.size());
+    }
+
+    private void deleteUnlisted(int count) throws IOException {
+        for (var entry : unlisted.subList(0, count)) {
+            disk.delete(temporaryPathOf(entry));
+        }
+        unlisted.subList(0, count).clear();
+    }
+
+    /// Makes the base of a rewrite valid, with the increments after it, and deletes the files before it.
+    synchronized void install(BaseRewrite done) throws IOException {
+        var first = done.first();
+        var base = manifest.nextBase(prefix, done.isRdb());
+        disk.rename(done.path(), pathOf(base));
+        List<Manifest.Entry> kept;
+        if (isComplete) {
+            var listed = manifest.increments();
+            kept = listed.subList(listed.indexOf(first), listed.size());
+        } else {
+            deleteUnlisted(unlisted.indexOf(first));
+            for (var entry : unlisted) {
+                disk.rename(temporaryPathOf(entry), pathOf(entry));
+            }
+            kept = List.copyOf(unlisted);
+            unlisted.clear();
+        }
+        disk.syncDirectory(directory);
+        manifest = manifest.rebased(base, kept);
+        saveManifest();
+        isComplete = true;
+        manifest = manifest.withoutHistory(disk, directory, prefix);
+        closedBytes.set(done.bytes() + bytesOf(kept.subList(0, kept.size() - 1)));
+    }
+
+    private long bytesOf(List<Manifest.Entry> entries) throws IOException {
+        long bytes = 0;
+        for (var entry : entries) {
+            bytes += disk.size(pathOf(entry));
+        }
+        return bytes;
+    }
+
+    Path pathOf(Manifest.Entry entry) {
+        return directory.resolve(entry.name());
+    }
+
+    Path temporaryPathOf(Manifest.Entry entry) {
+        return directory.resolve(Manifest.TEMPORARY + entry.name());
+    }
+
+    /// @param offset the journal position at which the base ends
+    Path temporaryBase(long offset) {
+        return directory.resolve(Manifest.TEMPORARY + prefix + "." + offset + ".base.aof");
+    }
+}
