@@ -85,7 +85,7 @@ final class PersistenceParts implements AutoCloseable {
                 clock,
                 MonotonicClock.SYSTEM,
                 dispatch.state());
-        saver.suspendWhile(recovery::isDataLost);
+        saver.suspendWhile(recovery.missingWrites()::isDataLost);
         space = new DiskSpace(() -> JournalDirectives.of(config).directory(), MonotonicClock.SYSTEM);
         config.follow(SnapshotConfig::of, next -> saver.updateWriteRestriction());
         config.follow(JournalDirectives::of, next -> {

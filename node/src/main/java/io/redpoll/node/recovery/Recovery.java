@@ -58,6 +58,7 @@ public final class Recovery implements AutoCloseable {
     private final Disk disk;
     private final DispatchContext dispatch;
     private final Journal journal;
+    private final MissingWrites missing = new MissingWrites();
     private StoredLibraries libraries = StoredLibraries.NONE;
     private @Nullable SavedPosition savedPosition;
     private Consumer<Keyspace> afterReplayedCommand = _ -> {};
@@ -68,19 +69,6 @@ public final class Recovery implements AutoCloseable {
 
     /// Whether the files are only needed for one rewrite, because `appendonly` is off.
     private volatile boolean transitory;
-
-    /// Whether a record of the journal could not be applied, so that the data lacks a write.
-    private volatile boolean lacksWrite;
-
-    private volatile boolean isDataLost;
-
-    /// Whether a replay has failed, so that only a restart would load the data.
-    private volatile boolean isDataOnlyInFiles;
-
-    private volatile long resumableFrom;
-
-    /// Whether commands that this node had written to its append-only file failed when the file was loaded.
-    private volatile boolean hasSkippedWrite;
 
     private volatile long loadedCommands;
     private final LongAdder undoneBytes = new LongAdder();
@@ -172,7 +160,7 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return empty if the journal does not record every change, or if a write is missing from the data
     public String position() {
-        return journal.isActive() && !lacksWrite
+        return journal.isActive() && !missing.any()
                 ? new SavedPosition(dispatch.state().slots().self(), journal.end(), journal.epochs()).text()
                 : "";
     }
@@ -276,7 +264,7 @@ public final class Recovery implements AutoCloseable {
     /// @throws IOException on a replica whose data lacks a write, because only the current file still has that
     ///     write
     synchronized AofWriter writerForRewrite() throws IOException {
-        if (lacksWrite) {
+        if (missing.any()) {
             throw new IOException("a write of the master could not be applied here, and only the present file has it");
         }
         var writing = writer;
@@ -330,7 +318,9 @@ public final class Recovery implements AutoCloseable {
                         Level.WARNING,
                         "{0} commands of the append-only file failed and were skipped; the first: {1}",
                         new Object[] {Long.toString(replay.failedCount()), replay.firstFailure()});
-                hasSkippedWrite = !loaded.epochs().starts().isEmpty();
+                if (!loaded.epochs().starts().isEmpty()) {
+                    missing.skippedInLoad();
+                }
             }
         }
         loaded.warnings().forEach(warning -> LOG.log(Level.WARNING, "{0}", warning));
@@ -353,7 +343,7 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return false if there is no complete file, if it cannot be truncated there, or if a write failed in the
     ///     replay. Only a full resynchronization helps then
-    /// @throws IllegalStateException if the file could not be replayed, so that [the data is lost][#isDataLost()]
+    /// @throws IllegalStateException if the file could not be replayed, so that the data is lost
     public boolean cutTo(long offset) throws IOException {
         deferSettings();
         try {
@@ -387,10 +377,11 @@ public final class Recovery implements AutoCloseable {
         undoneBytes.add(lost);
         undoneFile = saved == null ? "" : saved.toString();
         reloadForRollback();
-        // Clients may have held the heap that a library needs. A full resynchronization brings its functions back.
-        hasSkippedWrite |= libraries.lacksFunctions() && !lackedFunctions;
-        beforeFollowing();
-        return journal.end() == offset && !hasSkippedWrite;
+        if (libraries.lacksFunctions() && !lackedFunctions) {
+            missing.skippedInLoad(); // clients may have held the heap that a library needs
+        }
+        missing.beforeFollowing();
+        return journal.end() == offset && !missing.hasSkippedInLoad();
     }
 
     private void reloadForRollback() throws IOException {
@@ -399,7 +390,7 @@ public final class Recovery implements AutoCloseable {
         } else {
             loadAfterDeletion(this::reload);
         }
-        if (isDataLost) {
+        if (missing.isDataLost()) {
             throw new IllegalStateException("the append-only file could not be replayed for a rollback");
         }
     }
@@ -436,7 +427,7 @@ public final class Recovery implements AutoCloseable {
     /// Replaces all data of a replica with that of the append-only file, and continues to append to the file.
     ///
     /// The replay competes with clients for memory, so it can fail although the file is valid.
-    /// The data [is lost][#isDataLost()] then. The files stay until a full resynchronization replaces them.
+    /// The data is lost then. The files stay until a full resynchronization replaces them.
     private void reload() throws IOException {
         var fresh = keyspaces.get();
         AofLoadResult loaded;
@@ -447,8 +438,7 @@ public final class Recovery implements AutoCloseable {
                     Level.SEVERE,
                     "Cannot replay the append-only file: {0}. This replica is empty until a full resynchronization",
                     ErrorText.of(e));
-            dataIsLost();
-            isDataOnlyInFiles = true;
+            missing.replayFailed();
             fresh.close();
             dispatch.keyspace().deleteAll();
             writer = AofWriter.startEmpty(journal, config, disk, dispatch.clock(), this::stopWriting);
@@ -457,11 +447,6 @@ public final class Recovery implements AutoCloseable {
         dispatch.keyspace().swapWith(fresh, () -> journal.resetTo(loaded.end(), loaded.epochs()));
         fresh.close();
         writer = AofWriter.start(journal, config, disk, dispatch.clock(), loaded, this::stopWriting);
-    }
-
-    private void dataIsLost() {
-        lacksWrite = true;
-        isDataLost = true;
     }
 
     private void stopWriting(IOException error) {
@@ -482,57 +467,8 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    /// Remembers that a record of the journal could not be applied. Until all data is replaced, no file may claim that
-    /// the data has all writes up to the end of the journal.
-    public void writeIsMissing() {
-        lacksWrite = true;
-    }
-
-    /// Called before this node follows a master. Writes that were skipped while loading count as missing from now on,
-    /// because the master has them.
-    public void beforeFollowing() {
-        lacksWrite |= hasSkippedWrite;
-    }
-
-    /// Whether a write of this node's own append-only file was skipped because it failed, as after a downgrade.
-    public boolean hasSkippedWrite() {
-        return hasSkippedWrite;
-    }
-
-    /// Called before this node becomes the master.
-    ///
-    /// @throws IOException if it would replace its append-only file by an empty one
-    public void beforeLeading() throws IOException {
-        if (isDataOnlyInFiles) {
-            throw new IOException("this node could not replay its append-only file: restart it to load its data");
-        }
-    }
-
-    /// Accepts the loss of a missing write: from now on, this node's data is the shard's data. Called when this node
-    /// becomes the master although it lacks a write, before it serves clients.
-    public void dropMissingWrite() {
-        nothingIsMissing();
-        resumableFrom = journal.end();
-    }
-
-    /// The earliest journal position from which a replica may resume. A replica at an earlier position may have a write
-    /// that this node has dropped.
-    public long resumableFrom() {
-        return resumableFrom;
-    }
-
-    /// Called when all data is replaced.
-    public void nothingIsMissing() {
-        lacksWrite = false;
-        isDataLost = false;
-        isDataOnlyInFiles = false;
-        hasSkippedWrite = false;
-        resumableFrom = 0;
-    }
-
-    /// Whether only a full resynchronization makes the data equal to that of the master.
-    public boolean lacksWrite() {
-        return lacksWrite;
+    public MissingWrites missingWrites() {
+        return missing;
     }
 
     /// Adds to the bytes of writes that are lost when the data is replaced, because the current leader never received
@@ -626,7 +562,7 @@ public final class Recovery implements AutoCloseable {
                 throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
             }
             LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
-            hasSkippedWrite = true;
+            missing.skippedInLoad();
         }
     }
 
@@ -667,13 +603,13 @@ public final class Recovery implements AutoCloseable {
     }
 
     /// Loads the append-only file again, after the data was deleted for an invalid snapshot.
-    /// Without such a file, the node stays empty, as in Redis, and [lacks writes][#lacksWrite()].
+    /// Without such a file, the node stays empty, as in Redis, and [lacks writes][MissingWrites].
     public void restoreDeletedData() throws IOException {
         deferSettings();
         try {
             var writing = writer;
             if (writing == null || transitory || !writing.isComplete() || !hasRoomToClose(writing)) {
-                dataIsLost();
+                missing.dataDeleted();
             } else {
                 writing.close();
                 reload();
@@ -681,11 +617,6 @@ public final class Recovery implements AutoCloseable {
         } finally {
             applySettings();
         }
-    }
-
-    /// Whether a replica is empty because it has deleted its data, and could not load the append-only file again.
-    public boolean isDataLost() {
-        return isDataLost;
     }
 
     /// Writes what was appended, and calls fsync.

@@ -53,7 +53,7 @@ public final class ShutdownRewrite {
         while (!aborted) {
             // Read this before checking the file, because the file becomes complete shortly before the rewrite ends.
             boolean isOver = !rewriter.isRunning();
-            if (recovery.isFileComplete() || (isOver && recovery.lacksWrite())) { // no rewrite can begin then
+            if (recovery.isFileComplete() || (isOver && recovery.missingWrites().any())) { // no rewrite can begin then
                 return true;
             }
             if (isOver && isRepeated) {

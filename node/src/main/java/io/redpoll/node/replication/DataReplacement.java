@@ -100,7 +100,7 @@ final class DataReplacement {
             data.keyspace().swapWith(fresh, () -> {
                 replacementOfLibraries.run();
                 resetJournal.run();
-                data.recovery().nothingIsMissing();
+                data.recovery().missingWrites().clear();
                 begun[0] = beginRewrite();
             });
             data.dispatch().touchAll();

@@ -52,7 +52,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
 
     @Override
     public boolean lacksWrite() {
-        return data.recovery().lacksWrite();
+        return data.recovery().missingWrites().any();
     }
 
     @Override
@@ -143,7 +143,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
                 }
             }
         } catch (IllegalStateException e) {
-            data.recovery().writeIsMissing();
+            data.recovery().missingWrites().applyFailed();
             throw e;
         }
     }
@@ -160,7 +160,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
             }
             data.keyspace().loadLimit().require(length); // for the journal
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
-            data.recovery().writeIsMissing();
+            data.recovery().missingWrites().applyFailed();
             throw new IllegalStateException(e);
         }
     }

@@ -334,7 +334,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
 
         @Override
         public long resumableFrom() {
-            return data.recovery().resumableFrom();
+            return data.recovery().missingWrites().resumableFrom();
         }
 
         @Override

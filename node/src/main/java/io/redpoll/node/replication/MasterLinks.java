@@ -75,7 +75,7 @@ final class MasterLinks implements AutoCloseable {
     /// Creates a link, but does not start it. There must be no current link.
     MasterLink open(Leader master) {
         MasterLink opened;
-        data.recovery().beforeFollowing();
+        data.recovery().missingWrites().beforeFollowing();
         if (master.mayReplace()) {
             caughtUp = false; // the data here may have nothing to do with this master
         }

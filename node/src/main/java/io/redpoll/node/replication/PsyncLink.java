@@ -160,7 +160,7 @@ final class PsyncLink implements MasterLink {
                     warnOnce(ErrorText.of(e));
                 } catch (IllegalStateException e) {
                     position = RedisPosition.NONE; // the same bytes would fail again
-                    if (data.recovery().lacksWrite()) {
+                    if (data.recovery().missingWrites().any()) {
                         caughtUp = false;
                     }
                     warnOnce(ErrorText.of(e));
@@ -419,7 +419,7 @@ final class PsyncLink implements MasterLink {
         try {
             long done = client.run(buffer.address(), buffer.size(), () -> stopped);
             if (limit.isExceeded()) {
-                data.recovery().writeIsMissing();
+                data.recovery().missingWrites().applyFailed();
                 throw new ReplicaFullException();
             }
             return done;

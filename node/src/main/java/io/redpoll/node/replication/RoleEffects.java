@@ -135,8 +135,8 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public void beforeEpoch(long epoch) throws IOException {
-        data.recovery().beforeLeading();
-        if (data.recovery().lacksWrite()) {
+        data.recovery().missingWrites().beforeLeading();
+        if (data.recovery().missingWrites().any()) {
             respReplicas.end(HAS_OTHER_DATA);
             feeds.endAll(HAS_OTHER_DATA);
         }
@@ -147,8 +147,8 @@ final class RoleEffects implements ShardRole.Node {
     public void epochBegan() {
         feeds.beginEpoch();
         checks.epochBegan();
-        if (data.recovery().lacksWrite()) {
-            data.recovery().dropMissingWrite();
+        if (data.recovery().missingWrites().any()) {
+            data.recovery().missingWrites().accept(data.journal().end());
             if (data.recovery().isAppendOnly()) {
                 data.rewriter().requestNew(); // a newer version could apply the write when it loads the present file
             }

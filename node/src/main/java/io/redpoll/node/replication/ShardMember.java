@@ -219,7 +219,7 @@ public final class ShardMember implements AutoCloseable {
     public synchronized void start(@Nullable AofLoadResult loaded) throws IOException {
         master.caughtUp(loaded != null
                 && !gate.config().isInMemory()
-                && !data.recovery().hasSkippedWrite()
+                && !data.recovery().missingWrites().hasSkippedInLoad()
                 && EpochTables.isComplete(loaded, identity.shardId()));
         if (!data.state().isClusterEnabled()) {
             writeLease.awaitTerms();

@@ -117,8 +117,8 @@ class RewriterTest {
             assertThrows(IllegalStateException.class, () -> recovery.cutTo(cut));
 
             assertEquals(List.of(), fatalErrors);
-            assertTrue(recovery.lacksWrite());
-            assertThrows(IOException.class, recovery::beforeLeading);
+            assertTrue(recovery.missingWrites().any());
+            assertThrows(IOException.class, recovery.missingWrites()::beforeLeading);
             assertTrue(recovery.isAppendOnly(), "the next full resynchronization writes a file");
             assertTrue(new ShutdownRewrite(recovery, rewriter).await(false));
         }
