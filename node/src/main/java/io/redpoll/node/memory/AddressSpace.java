@@ -136,6 +136,10 @@ final class AddressSpace {
 
     /// Returns the pages of a region or a piece to the system; later reads find zeros.
     void discard(long address, long bytes) {
+        release(address, bytes);
+    }
+
+    private static void release(long address, long bytes) {
         if (!Swap.PROCESS.remove(address, bytes)) {
             advise(address, bytes, MADV_DONTNEED);
         } else if (map(address, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE | MAP_FIXED, -1) < 0) {
@@ -160,7 +164,8 @@ final class AddressSpace {
 
     /// Like [#discard(long, long)], for the result of [#mapSeparately(long)].
     static void discardSeparate(long address, long bytes) {
-        advise(address, bytes, MADV_DONTNEED);
+        release(address, bytes);
+        advise(address, bytes, MADV_NOHUGEPAGE); // pages that replace a file have the default again
     }
 
     /// See [SwapFile#map]. The pages are small, because the kernel reads and writes each one as a whole.

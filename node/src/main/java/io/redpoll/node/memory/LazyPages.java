@@ -61,6 +61,7 @@ public final class LazyPages {
                 AddressSpace.discardSeparate(start, BYTES);
                 FREE_ADDRESSES.add(start);
             });
+            Swap.PROCESS.addLazyIfNeeded(start);
             address = start;
         }
         return address;

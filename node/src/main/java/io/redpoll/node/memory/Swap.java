@@ -56,6 +56,10 @@ public final class Swap {
 
     private final Set<Long> addresses = ConcurrentHashMap.newKeySet();
     private final AtomicLong swappedBytes = new AtomicLong();
+
+    /// The files of [LazyPages], which are not a part of the allocator.
+    private final Set<Long> lazyAddresses = ConcurrentHashMap.newKeySet();
+
     private final AtomicBoolean hasWarned = new AtomicBoolean();
     private volatile @Nullable Settings settings;
     private volatile boolean isLoading;
@@ -87,7 +91,7 @@ public final class Swap {
 
     /// The memory that the files need besides the process: the kernel's objects, and the pages that are being written.
     public long overheadBytes() {
-        return bytes() == 0 ? 0 : kernelBytes() + MARGIN_BYTES;
+        return fileCount() == 0 ? 0 : kernelBytes() + MARGIN_BYTES;
     }
 
     /// Whether a load is running, and files can hold this many more bytes. Slow.
@@ -146,7 +150,15 @@ public final class Swap {
         }
     }
 
-    /// Whether a file begins at this address.
+    /// Replaces the unused pages of a [LazyPages] by a file, if a load has no room for them. Outside of a load, they
+    /// count towards the ceiling like any other memory.
+    void addLazyIfNeeded(long address) {
+        if (isLoading && isNeeded(LazyPages.BYTES) && map(address, LazyPages.BYTES) != SwapFile.FAILED) {
+            lazyAddresses.add(address);
+        }
+    }
+
+    /// Whether a file of the allocator begins at this address.
     boolean contains(long address) {
         return swappedBytes.get() > 0 && addresses.contains(address);
     }
@@ -155,7 +167,7 @@ public final class Swap {
     boolean remove(long address, long bytes) {
         boolean isFile = contains(address) && addresses.remove(address);
         swappedBytes.addAndGet(isFile ? -bytes : 0);
-        return isFile;
+        return isFile || (!lazyAddresses.isEmpty() && lazyAddresses.remove(address));
     }
 
     private long map(long address, long bytes) {
@@ -165,15 +177,19 @@ public final class Swap {
                 : SwapFile.FAILED;
     }
 
+    private int fileCount() {
+        return addresses.size() + lazyAddresses.size();
+    }
+
     private long kernelBytes() {
-        return addresses.size() * KERNEL_BYTES_OF_FILE + bytes() / BYTES_FOR_PAGE_TABLE_BYTE;
+        return fileCount() * KERNEL_BYTES_OF_FILE + bytes() / BYTES_FOR_PAGE_TABLE_BYTE;
     }
 
     private boolean hasRoom(Path directory, long bytes) {
         long kernelBytes = kernelBytes() + bytes / BYTES_FOR_PAGE_TABLE_BYTE;
         try {
             var store = Files.getFileStore(directory);
-            return addresses.size() < FILES_MAX
+            return fileCount() < FILES_MAX
                     && kernelBytes <= KERNEL_BYTES_MAX
                     && !MEMORY_FILE_SYSTEMS.contains(store.type())
                     && store.getUsableSpace() >= bytes + DISK_BYTES_MIN

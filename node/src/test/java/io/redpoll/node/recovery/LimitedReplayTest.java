@@ -131,6 +131,26 @@ class LimitedReplayTest {
                         .collect(Collectors.joining()));
     }
 
+    /// The keys touch every page of their database's tables.
+    @Test
+    void tablesOfManyDatabasesAreSwappedAfterTheData() throws IOException {
+        var keys = IntStream.range(0, 200)
+                .mapToObj(key -> "SET " + key + " v EX 9999")
+                .toList();
+        writeFile(Stream.concat(
+                IntStream.range(0, 200).mapToObj(key -> "SETRANGE large" + key + " 1000000 x"),
+                IntStream.range(1, 400)
+                        .boxed()
+                        .flatMap(db -> Stream.concat(Stream.of("SELECT " + db), keys.stream()))));
+
+        try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--databases", "400");
+                var client = new RespClient(master.port)) {
+            client.ask("SELECT 399");
+            assertEquals(":200", client.ask("DBSIZE"));
+            assertTrue(master.peakMib() < LIMIT_MIB);
+        }
+    }
+
     @Test
     void replayDoesNotRepeatLongNamesForEachClaimedEntry() throws IOException {
         var ids = IntStream.rangeClosed(1, 1_000).mapToObj(Integer::toString).toList();
