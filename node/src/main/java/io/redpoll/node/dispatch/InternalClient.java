@@ -11,6 +11,7 @@ import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.function.Predicate;
 
 /// A client within the node, for commands that must run exactly as if a client had sent them: its commands take the
 /// usual path, including admission and journal. Used by one thread at a time, which holds no slot lock.
@@ -83,6 +84,13 @@ public final class InternalClient implements AutoCloseable {
     /// @return the replies, valid until the next call
     /// @throws IllegalArgumentException if the text is not a sequence of whole commands
     public RespWriter ask(int database) throws InterruptedException {
+        return askWhile(database, _ -> true);
+    }
+
+    /// Like [#ask(int)], but drops the remaining commands once the condition is false.
+    ///
+    /// @param mayContinue gets the replies so far, after each batch of commands; it may remove them
+    public RespWriter askWhile(int database, Predicate<RespWriter> mayContinue) throws InterruptedException {
         session.db(database);
         session.reply().truncate(0);
         long from = text.address();
@@ -103,6 +111,9 @@ public final class InternalClient implements AutoCloseable {
             } else {
                 Thread.sleep(LATER_MS);
                 comeBack();
+            }
+            if (!mayContinue.test(session.reply())) {
+                break;
             }
         }
         text.clear();

@@ -1,5 +1,6 @@
 package io.redpoll.node.migration;
 
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.Unpooled;
@@ -27,6 +28,8 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -64,6 +67,11 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
     /// The limit for the commands of all calls that have not run yet. One value may be 512 MiB or more.
     private static final long BUFFERED_BYTES_MAX = 2_000L << 20;
+
+    /// Platform threads, because a slow command on a virtual thread would keep all others from running. There is
+    /// at most one for each [InternalClient].
+    private static final Executor RUNNERS = Executors.newCachedThreadPool(
+            Thread.ofPlatform().name("slot receiver").daemon().factory());
 
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final HeapAccount parsedCommands = HeapBudget.COMMANDS.open();
@@ -326,7 +334,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 return NO_MEMORY;
             }
             try {
-                return run(writer);
+                return CompletableFuture.supplyAsync(() -> run(writer), Context.currentContextExecutor(RUNNERS))
+                        .join();
             } finally {
                 parsedCommands.release(bytes);
             }
@@ -334,13 +343,23 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private static String run(InternalClient writer) {
             try {
-                return firstError(writer.ask(DATABASE));
+                var error = firstError(writer.askWhile(DATABASE, Receiving::mayContinue));
+                return error.isEmpty() && Context.current().isCancelled() ? OVER : error;
             } catch (IllegalArgumentException malformed) {
                 return ErrorText.of(malformed);
             } catch (InterruptedException ending) {
                 Thread.currentThread().interrupt();
                 return "the node is shutting down";
             }
+        }
+
+        /// Keeps the replies only if there is an error among them.
+        private static boolean mayContinue(RespWriter replies) {
+            if (!firstError(replies).isEmpty()) {
+                return false;
+            }
+            replies.truncate(0);
+            return !Context.current().isCancelled();
         }
 
         private void refuseIf(String reason) {

@@ -22,6 +22,7 @@ import io.redpoll.proto.rpc.SlotsReceived;
 import io.redpoll.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -174,6 +175,21 @@ class SlotReceiverTest {
 
             var refusal = refusal(answers);
             assertTrue(refusal.contains("not allowed"), refusal);
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void noCommandRunsAfterOneThatFailed() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            var failing = Collections.nCopies(1_000, "RENAME {k}missing {k}").toArray(String[]::new);
+
+            begin(cluster, channel, answers).onNext(commands(failing));
+
+            assertEquals("ERR no such key", refusal(answers));
+            assertTrue(cluster.atTarget.info("total_error_replies") < failing.length);
             channel.shutdownNow();
         }
     }
