@@ -120,6 +120,7 @@ final class BusConnection {
         }
         var opened = peers.to(node)
                 .directExecutor()
+                .disableRetry() // gRPC would keep the messages until the stream's only reply
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_ANSWER_SECONDS, TimeUnit.SECONDS)

@@ -9,16 +9,21 @@ import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -205,5 +210,34 @@ class BusTest {
             publisher.ask("PUBLISH news late");
             return subscriber.ask("PING").startsWith("[$message");
         });
+    }
+
+    @Test
+    void deliveredMessagesAreNotKeptInTheHeap() throws Exception {
+        int count = 2_000;
+        var subscriber = listener(OTHER, "SUBSCRIBE \"\"", "[$subscribe, $, :1]");
+        var publisher = peer(MASTER);
+
+        for (int i = 0; i < count; i++) {
+            publisher.ask("PUBLISH \"\" \"\"");
+            assertEquals("[$message, $, $]", subscriber.read());
+        }
+
+        assertTrue(liveInstances(Publication.class) < count / 2);
+    }
+
+    private static long liveInstances(Class<?> type) throws JMException {
+        var histogram = (String) ManagementFactory.getPlatformMBeanServer()
+                .invoke(
+                        new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                        "gcClassHistogram",
+                        new Object[] {null},
+                        new String[] {String[].class.getName()});
+        return Pattern.compile("(\\d+) +\\d+ +" + type.getName() + "\n")
+                .matcher(histogram)
+                .results()
+                .mapToLong(line -> Long.parseLong(line.group(1)))
+                .findFirst()
+                .orElseThrow();
     }
 }

@@ -36,6 +36,9 @@ public final class PeerChannels {
     /// The buffers of all outgoing connections.
     private static final PeerMemory MEMORY = new PeerMemory(HeapBudget.PEERS.bytesMax());
 
+    /// gRPC keeps the requests of a call for a retry until the first reply, in objects that are far larger than they.
+    private static final int RETRY_BYTES_MAX = 4 << 10;
+
     private final boolean isBounded;
     private final Supplier<PeerLogin> login;
     private final Supplier<@Nullable SslContext> tls;
@@ -108,6 +111,7 @@ public final class PeerChannels {
         var builder = HostResolver.channelTo(host, port, lookups); // TLS begins before gRPC does
         if (isBounded) {
             builder.intercept(new BoundedReplies())
+                    .perRpcBufferLimit(RETRY_BYTES_MAX)
                     .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
         }
         return builder.eventLoopGroup(PeerLoops.SHARED)
