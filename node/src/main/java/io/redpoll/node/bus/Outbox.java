@@ -16,6 +16,9 @@ public final class Outbox {
     /// gRPC copies a message for each receiver. From this size, the copy needs room under the ceiling.
     private static final int LARGE_BYTES = 64 << 10;
 
+    /// How far above the ceiling the copies of smaller messages may go, so that a full node still publishes.
+    private static final long EXCESS_BYTES_MAX = 8 << 20;
+
     private final Queue<Publication> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong bytes = new AtomicLong();
     private final LongAdder dropped;
@@ -55,7 +58,7 @@ public final class Outbox {
             long size = size(next);
             bytes.addAndGet(-size);
             all.remove(next);
-            if (size < LARGE_BYTES || MemoryCeiling.PROCESS.hasRoom(size)) {
+            if (MemoryCeiling.PROCESS.hasRoom(size < LARGE_BYTES ? -EXCESS_BYTES_MAX : size)) {
                 return next;
             }
             dropped.increment();
