@@ -47,6 +47,10 @@ final class GracefulShutdown implements Shutdown {
     /// Whether any request for the shutdown in progress had NOSAVE or FORCE.
     private volatile boolean mayGiveUpSaving;
 
+    /// Whether a later request had NOSAVE or FORCE, and so overrides the first one.
+    private volatile boolean isSaveOverridden;
+
+    private volatile boolean isSaving;
     private volatile boolean hasGivenUp;
 
     /// The callbacks to run if the shutdown in progress fails; empty if no shutdown is in progress.
@@ -102,7 +106,12 @@ final class GracefulShutdown implements Shutdown {
 
     private synchronized void start(Saving saving, boolean now, boolean force, Runnable refused) {
         refusals.add(refused);
-        mayGiveUpSaving |= force || saving == Saving.NO;
+        boolean acceptsLoss = force || saving == Saving.NO;
+        mayGiveUpSaving |= acceptsLoss;
+        isSaveOverridden |= acceptsLoss && refusals.size() > 1;
+        if (force) {
+            firstRewrite.skip();
+        }
         if (refusals.size() == 1) {
             // Signal handlers run on daemon threads, and a new thread inherits that. The process would then end with
             // its event loops, maybe before the append-only file is complete.
@@ -136,7 +145,10 @@ final class GracefulShutdown implements Shutdown {
                 return true; // the node is closing, and has stopped a script half-way
             }
             LOG.log(Level.INFO, "Saving the final RDB snapshot before exiting.");
-            if (!saver.saveLast() && !force) {
+            isSaving = true;
+            boolean isSaved = saver.saveLast();
+            isSaving = false;
+            if (!isSaved && !force && !hasGivenUp) {
                 LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
                 lastWrites.resume();
                 return false;
@@ -145,14 +157,18 @@ final class GracefulShutdown implements Shutdown {
         return true;
     }
 
-    /// Waits for [#prepare]. Any of its steps may need the lock of a command that never ends. The result is then true
-    /// if the operator accepts a shutdown without a snapshot.
+    /// Waits for [#prepare]. Any of its steps may need the lock of a command that never ends, and the disk may stall.
+    /// The result is then true if the operator accepts a shutdown without a snapshot.
     private boolean await(CompletableFuture<Boolean> prepared) {
         var unlocked = CompletableFuture.runAsync(locks::passAll, inThread("pausing"));
         while (!prepared.thenApply(_ -> true)
                 .completeOnTimeout(false, CLOSE_SECONDS_MAX, TimeUnit.SECONDS)
                 .join()) {
-            if (unlocked.isDone()) {
+            if (isSaving && isSaveOverridden) {
+                LOG.log(Level.WARNING, "Exiting without the final snapshot, which is not complete yet");
+                hasGivenUp = true;
+                return true;
+            } else if (unlocked.isDone()) {
                 unlocked = CompletableFuture.runAsync(locks::passAll, inThread("pausing"));
             } else if (mayGiveUpSaving) {
                 LOG.log(Level.WARNING, "A command does not end. Exiting without the final snapshot");
@@ -193,6 +209,7 @@ final class GracefulShutdown implements Shutdown {
         refusals.forEach(Runnable::run);
         refusals.clear();
         mayGiveUpSaving = false;
+        isSaveOverridden = false;
     }
 
     @Override

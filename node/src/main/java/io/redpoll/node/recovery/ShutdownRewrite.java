@@ -17,6 +17,7 @@ public final class ShutdownRewrite {
     private final Rewriter rewriter;
     private boolean waiting;
     private boolean aborted;
+    private boolean isSkipped;
 
     public ShutdownRewrite(Recovery recovery, Rewriter rewriter) {
         this.recovery = recovery;
@@ -40,6 +41,7 @@ public final class ShutdownRewrite {
                 "Writing initial AOF before shutting down: without it, a restart would load older data."
                         + " SHUTDOWN ABORT cancels the shutdown");
         aborted = false;
+        isSkipped = false;
         waiting = true;
         try {
             return awaitRewrite();
@@ -51,6 +53,10 @@ public final class ShutdownRewrite {
     private synchronized boolean awaitRewrite() throws InterruptedException {
         boolean isRepeated = false;
         while (!aborted) {
+            if (isSkipped) {
+                LOG.log(Level.WARNING, "Writing initial AOF. Exit anyway.");
+                return true;
+            }
             // Read this before checking the file, because the file becomes complete shortly before the rewrite ends.
             boolean isOver = !rewriter.isRunning();
             if (recovery.isFileComplete() || (isOver && recovery.missingWrites().any())) { // no rewrite can begin then
@@ -68,6 +74,11 @@ public final class ShutdownRewrite {
         }
         LOG.log(Level.WARNING, "Shutdown manually aborted.");
         return false;
+    }
+
+    /// Makes an [#await(boolean)] in progress return as if it had been forced.
+    public synchronized void skip() {
+        isSkipped = true;
     }
 
     /// Ends [#await(boolean)] early.

@@ -65,13 +65,13 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     /// Sends the collected bytes, if there are enough for a message. No lock is held, because this may wait for the
     /// follower.
     private void drain(Snapshot snapshot, RespSnapshotEncoder text, int bytesMin) {
-        while (awaitRoom(text) && text.size() >= bytesMin) {
+        while (awaitRoom(snapshot, text) && text.size() >= bytesMin) {
             var piece = text.take();
             if (piece == null) {
                 return;
             }
             try {
-                for (int at = 0; at < piece.readableBytes() && awaitRoom(text); ) {
+                for (int at = 0; at < piece.readableBytes() && awaitRoom(snapshot, text); ) {
                     at += feed.sendSnapshot(piece.memoryAddress() + at, piece.readableBytes() - at);
                 }
             } finally {
@@ -84,11 +84,13 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     }
 
     /// Waits until gRPC accepts more. Returns false if the feed has ended.
-    private boolean awaitRoom(RespSnapshotEncoder text) {
+    private boolean awaitRoom(Snapshot snapshot, RespSnapshotEncoder text) {
         long beganNs = data.time().nowNs();
         while (!feed.isOver()) {
             if (text.isOverrun()) {
                 feed.end("the follower takes the snapshot too slowly");
+            } else if (snapshot.isCancelled()) {
+                feed.end("the snapshot was cancelled");
             } else if (replica.isReady()) {
                 return true;
             } else if (replica.stalledNs() > CHECK_NS && data.cuts().isAwaited()) {

@@ -106,6 +106,10 @@ public final class Snapshot {
         cancelled = true;
     }
 
+    public boolean isCancelled() {
+        return cancelled;
+    }
+
     /// Needs no lock. After a swap, the content may be elsewhere, so the result is always false.
     private boolean isEmpty(Database database, int slot) {
         long word = database.words.get(slot);

@@ -20,6 +20,7 @@ import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Objects;
@@ -117,6 +118,38 @@ class ReplicaLimitsTest {
             ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(0));
             Await.info(client, "replication", "send_bulk");
             assertEquals("+OK", client.ask("SAVE"));
+        }
+    }
+
+    @Test
+    void replicaThatDoesNotReadDoesNotDelayTheFinalSnapshot(@TempDir Path directory) throws Exception {
+        try (var node = new NodeProcess(directory, "--repl-timeout", "600");
+                var hostile = new TestPeer(node.port);
+                var client = new RespClient(node.port)) {
+            client.ask("SETRANGE k 30000000 x");
+            ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(0));
+            Await.info(client, "replication", "send_bulk");
+
+            client.send("SHUTDOWN SAVE NOW");
+
+            Await.until("the snapshot is saved", () -> Files.exists(directory.resolve("dump.rdb")));
+        }
+    }
+
+    /// The prepared backup keeps the final snapshot waiting.
+    @Test
+    void laterShutdownWithNosaveEndsTheWaitForTheFinalSnapshot(@TempDir Path directory) throws Exception {
+        try (var node = new NodeProcess(directory);
+                var tool = new TestPeer(node.port);
+                var first = new RespClient(node.port);
+                var second = new RespClient(node.port)) {
+            assertTrue(prepareBackup(tool));
+            first.send("SHUTDOWN SAVE");
+            Await.until("the node saves", () -> node.log().contains("Saving the final RDB snapshot"));
+
+            second.send("SHUTDOWN NOSAVE");
+
+            Await.until("the node gives up", () -> node.log().contains("Exiting without the final snapshot"));
         }
     }
 
