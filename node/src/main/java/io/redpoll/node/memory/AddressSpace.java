@@ -92,9 +92,9 @@ final class AddressSpace {
     /// Allocates a zeroed region, aligned to its size.
     synchronized long region() {
         if (bottom == usable) {
-            long growth = Math.min(GROWTH_BYTES, top - usable);
+            long growth = Math.min(GROWTH_BYTES, top - usable) & -REGION_BYTES;
             if (growth <= 0) {
-                throw exhausted();
+                OutOfMemoryExit.endProcess(REGION_BYTES);
             }
             open(usable, growth);
             // The result does not matter: without huge pages everything works, but slower.
@@ -115,7 +115,7 @@ final class AddressSpace {
     synchronized long piece(long bytes) {
         long address = (top - bytes) & -PAGE_BYTES;
         if (address < usable) {
-            throw exhausted();
+            OutOfMemoryExit.endProcess(bytes);
         }
         open(address, top - address);
         top = address;
@@ -145,10 +145,6 @@ final class AddressSpace {
         } else if (map(address, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE | MAP_FIXED, -1) < 0) {
             OutOfMemoryExit.endProcess(bytes);
         }
-    }
-
-    private OutOfMemoryError exhausted() {
-        return new OutOfMemoryError("all " + (end - base) + " reserved bytes of addresses are in use");
     }
 
     /// Maps zeroed small pages outside any address space.

@@ -1,11 +1,16 @@
 package io.redpoll.node.memory;
 
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// Pieces too large to share a span. The pages of a freed piece are returned to the system at once. Its addresses are
-/// merged with adjacent free ones and can be used for pieces of any size, so that addresses do not run out. The
-/// shortest free range that is long enough is used first.
+/// merged with adjacent free ones and can be used for pieces of any size.
+///
+/// Pieces grow down from the top of the address space, and each takes the highest free range that is long enough
+/// (*first fit*). No order of requests then needs more than about log2(largest piece in pages) times the most bytes
+/// that were ever in use. With best fit, the factor would be linear in the size of the largest piece (Robson,
+/// *Worst case fragmentation of first fit and best fit storage allocation strategies*, 1977).
 ///
 /// Guarded by its own monitor.
 final class LargePieces {
@@ -14,18 +19,10 @@ final class LargePieces {
     /// The lengths of the free ranges, by their first address. Adjacent ranges are always merged.
     private final TreeMap<Long, Long> lengths = new TreeMap<>();
 
-    /// The same ranges, the shortest first.
-    private final TreeSet<Range> ranges = new TreeSet<>();
+    /// The first addresses of the same ranges, by the largest size class that they can hold.
+    private final TreeMap<Integer, TreeSet<Long>> addressesOfClass = new TreeMap<>();
 
     private long reservedBytes;
-
-    private record Range(long bytes, long address) implements Comparable<Range> {
-        @Override
-        public int compareTo(Range other) {
-            int order = Long.compare(bytes, other.bytes);
-            return order != 0 ? order : Long.compare(address, other.address);
-        }
-    }
 
     LargePieces(AddressSpace space) {
         this.space = space;
@@ -39,28 +36,29 @@ final class LargePieces {
     long take(int sizeClass) {
         long bytes = SizeClass.bytes(sizeClass);
         boolean needsSwap = Swap.PROCESS.isNeeded(bytes);
-        long address = takeAddress(bytes);
+        long address = takeAddress(sizeClass);
         if (needsSwap) {
             Swap.PROCESS.add(address, bytes);
         }
         return address;
     }
 
-    private synchronized long takeAddress(long bytes) {
+    private synchronized long takeAddress(int sizeClass) {
+        long bytes = SizeClass.bytes(sizeClass);
         assert bytes % AddressSpace.PAGE_BYTES == 0 : "ranges are of whole pages";
-        long address;
-        var range = ranges.ceiling(new Range(bytes, 0));
-        if (range == null) {
-            address = space.piece(bytes);
-        } else {
-            remove(range);
-            address = range.address;
-            if (range.bytes > bytes) {
-                add(new Range(range.bytes - bytes, address + bytes));
-            }
-        }
         reservedBytes += bytes;
-        return address;
+        long highest = 0;
+        for (var addresses : addressesOfClass.tailMap(sizeClass).values()) {
+            highest = Math.max(highest, addresses.last());
+        }
+        if (highest == 0) {
+            return space.piece(bytes);
+        }
+        long restBytes = remove(highest) - bytes;
+        if (restBytes > 0) {
+            add(highest, restBytes);
+        }
+        return highest + restBytes;
     }
 
     synchronized void giveBack(long address, int sizeClass) {
@@ -71,26 +69,34 @@ final class LargePieces {
         long to = address + bytes;
         var before = lengths.lowerEntry(address);
         if (before != null && before.getKey() + before.getValue() == address) {
-            from = before.getKey();
-            remove(new Range(before.getValue(), from));
+            from -= remove(before.getKey());
         }
-        Long behind = lengths.get(to);
-        if (behind != null) {
-            remove(new Range(behind, to));
-            to += behind;
+        if (lengths.containsKey(to)) {
+            to += remove(to);
         }
         if (!space.takeBack(from, to - from)) {
-            add(new Range(to - from, from));
+            add(from, to - from);
         }
     }
 
-    private void add(Range range) {
-        lengths.put(range.address, range.bytes);
-        ranges.add(range);
+    private void add(long address, long bytes) {
+        lengths.put(address, bytes);
+        addressesOfClass
+                .computeIfAbsent(largestClassIn(bytes), _ -> new TreeSet<>())
+                .add(address);
     }
 
-    private void remove(Range range) {
-        lengths.remove(range.address);
-        ranges.remove(range);
+    /// Returns the length of the range.
+    private long remove(long address) {
+        long bytes = Objects.requireNonNull(lengths.remove(address));
+        addressesOfClass.computeIfPresent(largestClassIn(bytes), (_, addresses) -> {
+            addresses.remove(address);
+            return addresses.isEmpty() ? null : addresses;
+        });
+        return bytes;
+    }
+
+    private static int largestClassIn(long bytes) {
+        return SizeClass.of(bytes + 1) - 1;
     }
 }

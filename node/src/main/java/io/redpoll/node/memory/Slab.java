@@ -27,9 +27,9 @@ public final class Slab {
     private final AtomicLong used = new AtomicLong();
     private final AtomicInteger phase = new AtomicInteger();
 
-    /// Reserves addresses for many times the machine's memory, so that fragmentation of addresses does not matter.
+    /// Reserves addresses for many times the machine's memory, more than [LargePieces] can fragment.
     public Slab() {
-        this(Math.clamp(32 * Long.highestOneBit(machineBytes()), ADDRESS_BYTES_MIN, ADDRESS_BYTES_MAX));
+        this(Math.clamp(64 * Long.highestOneBit(machineBytes()), ADDRESS_BYTES_MIN, ADDRESS_BYTES_MAX));
     }
 
     /// @param addressBytes how much address space to reserve; this limits the memory that can ever be in use

@@ -31,8 +31,7 @@ public final class SlabCache {
 
     /// Allocates a block of at least `bytes`, which is not cleared. It is aligned to 8 bytes; to 64 if
     /// [SizeClass#round(long)] of `bytes` is a multiple of 64.
-    ///
-    /// @throws OutOfMemoryError if the system has no more
+    /// If the system has no more, [the process ends][OutOfMemoryExit].
     public long allocate(long bytes) {
         int sizeClass = SizeClass.of(bytes);
         long address = sizeClass >= SizeClass.BLOCK_CLASSES ? allocateLarge(sizeClass) : allocateBlock(sizeClass);

@@ -145,6 +145,33 @@ class SlabTest {
         assertEquals(0, small.reserved());
     }
 
+    /// With best fit, each round would leave a hole that is just too small for the large pieces.
+    @Test
+    void smallPiecesDoNotStrandTheAddressesBetweenThem() {
+        long small = SizeClass.BLOCK_BYTES_MAX + 1;
+        long large = 48 << 20;
+        long larger = 64 << 20;
+        var cache = new Slab().cache();
+        long top = cache.allocate(large);
+        long second = cache.allocate(large);
+        long guard = cache.allocate(large);
+        cache.free(top, large);
+        cache.free(second, large);
+        for (int round = 0; round < 100; round++) {
+            long filler = cache.allocate(larger);
+            long temporary = cache.allocate(small);
+            cache.free(filler, larger);
+            filler = cache.allocate(large);
+            cache.allocate(small);
+            cache.free(temporary, small);
+            long nextGuard = cache.allocate(large);
+            cache.free(filler, large);
+            cache.free(guard, large);
+            guard = nextGuard;
+        }
+        assertTrue(top - guard < 20 * large, (top - guard) / large + " times the large piece");
+    }
+
     @Test
     void anyCacheFreesWhatAnotherAllocated() throws Exception {
         var handed = new ConcurrentLinkedQueue<Block>();
