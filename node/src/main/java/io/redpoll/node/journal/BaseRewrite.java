@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The base file has a temporary name. It is created when the caller first asks for it.
 final class BaseRewrite implements Rewrite, WritableByteChannel {
-    private static final int BUFFER_BYTES = 1 << 20;
+    /// Small enough to stay in the young generation of the heap. In the old one, each rewrite would leave garbage.
+    private static final int BUFFER_BYTES = 128 << 10;
 
     private final AofWriter writer;
     private final Disk disk;
