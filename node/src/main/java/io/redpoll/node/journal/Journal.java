@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ public final class Journal implements AutoCloseable {
     static final int CHUNK_BYTES = 1 << 20;
 
     private static final int SPARES_MAX = 4;
+    private static final long SPARES_UNUSED_NS_MAX = TimeUnit.SECONDS.toNanos(2);
     private static final int FRAMES_COPIED_AT_ONCE_BYTES = 64 << 10;
     private static final VarHandle SLEEPERS;
 
@@ -86,6 +88,13 @@ public final class Journal implements AutoCloseable {
 
     @GuardedBy("lock")
     private final ArrayDeque<Chunk> spares = new ArrayDeque<>();
+
+    /// Where the last chunk begins, and since when [#trim(long)] has seen it there.
+    @GuardedBy("lock")
+    private long seenBase;
+
+    @GuardedBy("lock")
+    private long seenSinceNs;
 
     @GuardedBy("lock")
     private boolean isClosed;
@@ -531,10 +540,16 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    /// Frees memory if the process is short of it, even if nothing is appended. Called periodically.
+    /// Frees unused spare chunks, and further memory if the process is short of it. Called periodically.
     public void trim(long nowNs) {
         lock.lock();
         try {
+            if (seenBase != current.base) {
+                seenBase = current.base;
+                seenSinceNs = nowNs;
+            } else if (nowNs - seenSinceNs > SPARES_UNUSED_NS_MAX) {
+                freeSpares();
+            }
             boolean isGraceOver = limits.isGraceOver(nowNs);
             if (isClosed || !isShortOfMemory(0)) {
                 return;
@@ -637,6 +652,14 @@ public final class Journal implements AutoCloseable {
         }
     }
 
+    @GuardedBy("lock")
+    private void freeSpares() {
+        for (var chunk : spares) {
+            memory.free(chunk.address, chunk.capacity);
+        }
+        spares.clear();
+    }
+
     private int spareCount() {
         lock.lock();
         try {
@@ -660,10 +683,7 @@ public final class Journal implements AutoCloseable {
             for (@Nullable Chunk chunk = first; chunk != null; chunk = chunk.next) {
                 memory.free(chunk.address, chunk.capacity);
             }
-            for (var chunk : spares) {
-                memory.free(chunk.address, chunk.capacity);
-            }
-            spares.clear();
+            freeSpares();
         } finally {
             lock.unlock();
         }

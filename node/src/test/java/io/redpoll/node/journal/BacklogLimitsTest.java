@@ -51,6 +51,20 @@ class BacklogLimitsTest {
     }
 
     @Test
+    void spareChunksAreFreedWhenTheWritesEnd() {
+        journal.configure(JournalConfigs.in("none").backlog(0).followerLag(0).build());
+        try (var _ = journal.reader(0)) {
+            append(80, 100_000);
+        }
+        journal.trim(0);
+        assertTrue(journal.memoryBytes() > 4 * MIB);
+
+        journal.trim(TimeUnit.SECONDS.toNanos(3));
+
+        assertEquals(MIB, journal.memoryBytes());
+    }
+
+    @Test
     void stalledReaderIsLostNearTheCeiling() {
         try (var reader = Objects.requireNonNull(journal.reader(0))) {
             append(900, 100_000);
