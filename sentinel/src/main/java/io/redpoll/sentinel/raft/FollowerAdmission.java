@@ -51,6 +51,9 @@ final class FollowerAdmission {
     /// By the index of the entry.
     private final NavigableMap<Long, Integer> unappliedBytes = new TreeMap<>();
 
+    /// Whether the entries that the log had at the start are charged.
+    private boolean hasChargedLog;
+
     /// The term of the last entry that was charged.
     private long lastTerm;
 
@@ -76,6 +79,9 @@ final class FollowerAdmission {
             return server.appendEntries(request);
         }
         checkEntries(request);
+        if (!hasChargedLog) {
+            chargeLog();
+        }
         long replacedFrom = firstConflict(request.getEntriesList());
         long replacedCount = Math.max(0, division().getRaftLog().getNextIndex() - replacedFrom);
         if (!hasRoomFor(request.getEntriesList(), replacedCount)) {
@@ -160,11 +166,26 @@ final class FollowerAdmission {
         return Long.MAX_VALUE;
     }
 
-    private void charge(LogEntryProto entry) {
+    private void chargeLog() throws IOException {
+        var log = division().getRaftLog();
+        for (long index = division().getInfo().getLastAppliedIndex() + 1; index < log.getNextIndex(); index++) {
+            var entry = log.get(index);
+            if (entry != null) {
+                chargeUnapplied(entry);
+            }
+        }
+        hasChargedLog = true;
+    }
+
+    private void chargeUnapplied(LogEntryProto entry) {
         int termBytes = entry.getTerm() == lastTerm ? 0 : TERM_BYTES;
         lastTerm = entry.getTerm();
         unappliedBytes.merge(
                 entry.getIndex(), termBytes + UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize(), Math::max);
+    }
+
+    private void charge(LogEntryProto entry) {
+        chargeUnapplied(entry);
         if (entry.hasStateMachineLogEntry()) {
             changes.add(entry.getStateMachineLogEntry().getLogData().size());
         } else if (entry.hasConfigurationEntry()) {

@@ -37,6 +37,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Raft messages that no sentinel sends, to a member whose leader does not run.
 class ForgedMessagesTest {
@@ -118,18 +120,25 @@ class ForgedMessagesTest {
         assertEquals(StateLimits.SENTINELS_MAX, member.group.state().sentinels().size());
     }
 
-    @Test
-    void entriesThatAreNeverCommittedAreLimited() throws Exception {
-        var server = member.group.division().getRaftServer();
-        var follower = new FollowerAdmission(
-                server, ControlState::empty, new EntryRate(1, MonotonicClock.SYSTEM), new StateLimits(1 << 10));
+    /// A member has a new admission after each restart.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void entriesThatAreNeverCommittedAreLimited(boolean restartsAfterEach) throws Exception {
+        var first = newAdmission();
         var entry = LogEntryProto.newBuilder()
                 .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(-1));
         assertRefused("more entries", () -> {
             for (int i = 0; i < 10; i++) {
+                var follower = restartsAfterEach ? newAdmission() : first;
                 follower.append(request(i, entry, -1).toByteString().asReadOnlyByteBuffer());
             }
         });
+    }
+
+    private FollowerAdmission newAdmission() throws IOException {
+        var server = member.group.division().getRaftServer();
+        return new FollowerAdmission(
+                server, ControlState::empty, new EntryRate(1, MonotonicClock.SYSTEM), new StateLimits(1 << 10));
     }
 
     @Test
