@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.netty.channel.EventLoop;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
@@ -40,7 +41,16 @@ final class BusConnection {
 
     private static final int HEAP_BYTES_WITH_TLS = 40 << 10;
 
+    /// gRPC queues each message for the channel's event loop, in 230 bytes of heap. They are charged in groups.
+    private static final int GROUP_MESSAGES = 16;
+
+    private static final int GROUP_BYTES = GROUP_MESSAGES * 256;
+
+    /// The groups of all connections that wait for their loops. Each connection has paid for one further group.
+    private static final HeapAccount QUEUED_GROUPS = HeapBudget.COMMANDS.open(HeapBudget.COMMANDS.bytesMax() / 8);
+
     private final HeapAccount heap = HeapBudget.COMMANDS.open();
+    private final EventLoop loop = PeerChannels.nextLoop();
     private final NodeEntry node;
     private final PeerChannels peers;
     private final ScheduledExecutorService thread;
@@ -58,6 +68,8 @@ final class BusConnection {
 
     private @Nullable ManagedChannel channel;
     private @Nullable Stream stream;
+    private int messagesInGroup;
+    private boolean awaitsLoop;
     private boolean closed;
 
     BusConnection(NodeEntry node, PeerChannels peers, ScheduledExecutorService thread, LongAdder dropped) {
@@ -113,12 +125,13 @@ final class BusConnection {
         if (closed) {
             return;
         }
-        if (!heap.tryCharge(peers.usesTls() ? HEAP_BYTES_WITH_TLS : HEAP_BYTES)) {
+        if (!heap.tryCharge(GROUP_BYTES + (peers.usesTls() ? HEAP_BYTES_WITH_TLS : HEAP_BYTES))) {
             warn("the heap has no room for the connection");
             retryLater();
             return;
         }
         var opened = peers.to(node)
+                .eventLoopGroup(loop)
                 .directExecutor()
                 .disableRetry() // gRPC would keep the messages until the stream's only reply
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
@@ -137,14 +150,17 @@ final class BusConnection {
             connect();
         }
         var call = stream == null ? null : stream.call;
-        if (call == null || !call.isReady()) {
+        if (call == null || awaitsLoop || !call.isReady()) {
             return;
         }
         isUnreachable = false;
         isConnected = true;
         for (var next = outbox.poll(); next != null; next = outbox.poll()) {
             call.onNext(next);
-            if (!call.isReady()) {
+            if (++messagesInGroup == GROUP_MESSAGES) {
+                endGroup();
+            }
+            if (awaitsLoop || !call.isReady()) {
                 return;
             }
         }
@@ -153,6 +169,22 @@ final class BusConnection {
                 node.getHost(), Integer.toString(node.getPort())
             });
         }
+    }
+
+    /// The loop runs its tasks in order, so gRPC has taken the group when the next task runs.
+    private void endGroup() {
+        messagesInGroup = 0;
+        if (QUEUED_GROUPS.tryCharge(GROUP_BYTES)) {
+            loop.execute(() -> QUEUED_GROUPS.release(GROUP_BYTES));
+        } else {
+            awaitsLoop = true;
+            loop.execute(() -> onThread(this::loopCaughtUp));
+        }
+    }
+
+    private void loopCaughtUp() {
+        awaitsLoop = false;
+        send();
     }
 
     private void broke(Stream broken) {

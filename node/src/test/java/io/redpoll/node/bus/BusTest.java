@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
@@ -21,9 +22,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -210,6 +213,32 @@ class BusTest {
             publisher.ask("PUBLISH news late");
             return subscriber.ask("PING").startsWith("[$message");
         });
+    }
+
+    @Test
+    void messagesThatWaitForABusyEventLoopAreCharged() throws Exception {
+        int count = 500;
+        var subscriber = listener(OTHER, "SUBSCRIBE news", "[$subscribe, $news, :1]");
+        var publisher = peer(MASTER);
+        publisher.ask("PUBLISH news first");
+        subscriber.read();
+        Await.info(publisher, "cluster", "cluster_bus_links:2");
+        long before = HeapBudget.COMMANDS.usedBytes();
+        var busy = new CompletableFuture<@Nullable Void>();
+        PeerChannels.nextLoop().parent().forEach(loop -> loop.execute(busy::join));
+
+        try {
+            for (int i = 0; i < count; i++) {
+                publisher.ask("PUBLISH news " + i);
+            }
+            Await.until("the messages are charged", () -> HeapBudget.COMMANDS.usedBytes() - before > 200 * count);
+        } finally {
+            busy.complete(null);
+        }
+
+        for (int i = 0; i < count; i++) {
+            assertEquals("[$message, $news, $" + i + "]", subscriber.read());
+        }
     }
 
     @Test

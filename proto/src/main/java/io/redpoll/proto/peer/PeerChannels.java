@@ -14,6 +14,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -100,6 +101,11 @@ public final class PeerChannels {
     /// A builder for a channel to a port for clients. The caller must not change its channel type.
     public NettyChannelBuilder to(String host, int port) {
         return builder(host, port, PeerServer.UPGRADE_REQUEST);
+    }
+
+    /// One of the event loops, for a channel whose owner must know it. Its tasks must not block.
+    public static EventLoop nextLoop() {
+        return PeerLoops.SHARED.next();
     }
 
     /// Like [#to(String, int)], for a channel that carries only the replication stream.
