@@ -162,7 +162,6 @@ final class BlockedClientWaker {
             requests.clear();
             reader.read(request.memoryAddress(), request.memoryAddress() + request.writerIndex(), requests, 1);
             var reply = session.reply();
-            reply.truncate(0);
             reply.protocol(wait.protocol());
             session.actFor(wait.session());
             session.db(wait.db());
@@ -186,6 +185,7 @@ final class BlockedClientWaker {
             } catch (CommandException e) {
                 fail(wait, e);
             } finally {
+                reply.clear();
                 invalidator.release();
             }
         }

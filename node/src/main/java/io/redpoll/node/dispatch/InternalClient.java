@@ -76,7 +76,7 @@ public final class InternalClient implements AutoCloseable {
     /// @param database the database in which the first command runs
     public void run(int database) throws InterruptedException {
         ask(database);
-        session.reply().truncate(0);
+        session.reply().clear();
     }
 
     /// Like [#run(int)].

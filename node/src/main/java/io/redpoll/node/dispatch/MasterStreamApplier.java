@@ -93,7 +93,7 @@ public final class MasterStreamApplier implements AutoCloseable {
         while (requests.count() > 0) {
             int count = dispatcher.run(session, requests);
             look(count);
-            session.reply().truncate(0);
+            session.reply().clear();
             if (count > 0) {
                 noteTransaction(count);
                 requireRoomForTransaction();

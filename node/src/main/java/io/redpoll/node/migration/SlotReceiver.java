@@ -358,7 +358,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (!firstError(replies).isEmpty()) {
                 return false;
             }
-            replies.truncate(0);
+            replies.clear();
             return !Context.current().isCancelled();
         }
 

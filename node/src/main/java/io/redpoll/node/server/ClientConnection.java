@@ -284,6 +284,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             requests.shrink();
         }
         keepRequests();
+        session.reply().shrink(); // only the size of replies that wait is checked
         int replyBytes = session.reply().size();
         if (!awaitsTask || replyBytes == 0 || replyBytes > ClientOutput.UNCOUNTED_REPLY_BYTES_MAX) {
             flushOrDefer();
@@ -420,6 +421,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             flush();
             return;
         }
+        session.reply().shrink();
         if (!isDeferred) {
             isDeferred = true;
             deferred.add(this, (SingleThreadEventLoop) channel.eventLoop());

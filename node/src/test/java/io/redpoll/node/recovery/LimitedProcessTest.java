@@ -431,6 +431,24 @@ class LimitedProcessTest {
         Await.info(client, "commandstats", "cmdstat_get:calls=1200,");
     }
 
+    /// With a replica, the replies of all woken clients wait for the end of the event loop's turn.
+    @Test
+    void buffersOfSkippedRepliesDoNotPileUp(@TempDir Path other) throws IOException {
+        int count = 900;
+        client.ask("SETRANGE large 900000 x");
+        try (var _ = new NodeProcess(other, "--replicaof", "127.0.0.1 " + node.port)) {
+            Await.info(client, "replication", "state=online");
+            for (int i = 0; i < count; i++) {
+                connect().sendInline("BLPOP list 0\r\nCLIENT REPLY SKIP\r\nGET large");
+            }
+            Await.info(client, "clients", "blocked_clients:" + count);
+
+            client.ask("RPUSH list" + " x".repeat(count));
+
+            Await.info(client, "clients", "blocked_clients:0");
+        }
+    }
+
     private static String quoted(String hex) {
         return '"' + HexFormat.of().withPrefix("\\x").formatHex(HexFormat.of().parseHex(hex)) + '"';
     }

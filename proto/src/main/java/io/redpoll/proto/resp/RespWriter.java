@@ -30,6 +30,7 @@ public final class RespWriter {
 
     /// A writer that is reused keeps a buffer of at most this size.
     private static final int KEPT_BYTES_MAX = 1024 * 1024;
+    private static final int SHRUNK_BYTES_MIN = 16 * 1024;
 
     /// The [GrowthCheck] is not called until the buffer grows beyond this size.
     private static final int UNCHECKED_BYTES_MAX = 1024 * 1024;
@@ -115,6 +116,19 @@ public final class RespWriter {
         truncate(0);
         if (limit - base > KEPT_BYTES_MAX) {
             release();
+        }
+    }
+
+    /// Moves the bytes to a smaller buffer if they fill little of a large one, as after [#truncate(int)].
+    public void shrink() {
+        if (capacity() > SHRUNK_BYTES_MIN && size() < capacity() / 4) {
+            var large = take();
+            if (large != null) {
+                int size = large.writerIndex();
+                use(GrowingBuffers.allocate(allocator, Math.max(INITIAL_BYTES, size)), size);
+                Memory.copy(large.memoryAddress(), base, size);
+                large.release();
+            }
         }
     }
 
