@@ -4,6 +4,7 @@ import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
@@ -54,6 +55,8 @@ public final class Swap {
     /// @param acceptedBytes up to this size of the allocator, a load leaves no room for later clients
     public record Settings(Supplier<Path> directory, LongSupplier reservedBytes, long acceptedBytes) {}
 
+    private record Location(Path directory, FileStore store) {}
+
     private final Set<Long> addresses = ConcurrentHashMap.newKeySet();
     private final AtomicLong swappedBytes = new AtomicLong();
 
@@ -62,6 +65,7 @@ public final class Swap {
 
     private final AtomicBoolean hasWarned = new AtomicBoolean();
     private volatile @Nullable Settings settings;
+    private volatile @Nullable Location location;
     private volatile boolean isLoading;
     private volatile boolean hasFailed;
 
@@ -188,7 +192,7 @@ public final class Swap {
     private boolean hasRoom(Path directory, long bytes) {
         long kernelBytes = kernelBytes() + bytes / BYTES_FOR_PAGE_TABLE_BYTE;
         try {
-            var store = Files.getFileStore(directory);
+            var store = storeOf(directory);
             return fileCount() < FILES_MAX
                     && kernelBytes <= KERNEL_BYTES_MAX
                     && !MEMORY_FILE_SYSTEMS.contains(store.type())
@@ -197,5 +201,15 @@ public final class Swap {
         } catch (IOException e) {
             return false;
         }
+    }
+
+    /// Finding the file system takes much longer than a replayed command, each of which may ask for room.
+    private FileStore storeOf(Path directory) throws IOException {
+        var known = location;
+        if (known == null || !known.directory().equals(directory)) {
+            known = new Location(directory, Files.getFileStore(directory));
+            location = known;
+        }
+        return known.store();
     }
 }

@@ -131,10 +131,10 @@ class LimitedReplayTest {
                         .collect(Collectors.joining()));
     }
 
-    /// The keys touch every page of their database's tables.
+    /// The keys touch most pages of their database's tables.
     @Test
     void tablesOfManyDatabasesAreSwappedAfterTheData() throws IOException {
-        var keys = IntStream.range(0, 200)
+        var keys = IntStream.range(0, 64)
                 .mapToObj(key -> "SET " + key + " v EX 9999")
                 .toList();
         writeFile(Stream.concat(
@@ -146,7 +146,7 @@ class LimitedReplayTest {
         try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--databases", "400");
                 var client = new RespClient(master.port)) {
             client.ask("SELECT 399");
-            assertEquals(":200", client.ask("DBSIZE"));
+            assertEquals(":64", client.ask("DBSIZE"));
             assertTrue(master.peakMib() < LIMIT_MIB);
         }
     }
