@@ -127,8 +127,11 @@ class ReplicaLimitsTest {
                 var hostile = new TestPeer(node.port);
                 var client = new RespClient(node.port)) {
             client.ask("SETRANGE k 30000000 x");
-            ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(0));
-            Await.info(client, "replication", "send_bulk");
+            var stream = ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream();
+            stream.write(hello(0));
+            Await.until(
+                    "the value is being sent",
+                    () -> Objects.requireNonNull(stream.read()).hasSnapshot());
 
             client.send("SHUTDOWN SAVE NOW");
 
