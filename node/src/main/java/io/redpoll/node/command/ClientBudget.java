@@ -122,7 +122,7 @@ public final class ClientBudget {
                 + session.heldBytes()
                 + connection.inputBytes()
                 + connection.inputBytesFree()
-                + (transaction == null ? 0 : transaction.bytes())
+                + (transaction == null ? 0 : transaction.capacity())
                 + (waiting == null ? 0 : waiting.bytes());
     }
 

@@ -23,6 +23,7 @@ public final class Transaction {
     private int count;
     private int database;
     private int bytes;
+    private int capacity;
     private long queueHeapBytes;
     private boolean open;
     private boolean refused;
@@ -132,6 +133,7 @@ public final class Transaction {
         Memory.copy(address, target.memoryAddress() + end, length);
         target.writerIndex(end + length);
         bytes = end + length;
+        capacity = target.capacity();
         count++;
     }
 
@@ -153,6 +155,16 @@ public final class Transaction {
     /// Size of the queue in bytes. From any thread; may be slightly out of date.
     public int bytes() {
         return bytes;
+    }
+
+    /// The memory of the queue, including its spare room. From any thread; may be slightly out of date.
+    public int capacity() {
+        return capacity;
+    }
+
+    /// The memory that adding a request of this length takes.
+    public long growthBytes(int length) {
+        return queue == null ? length : Math.max(length, GrowingBuffers.growthBytes(queue, length));
     }
 
     /// The heap memory that EXEC needs to run the queue.

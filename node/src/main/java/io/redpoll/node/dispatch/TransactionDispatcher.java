@@ -91,7 +91,7 @@ final class TransactionDispatcher {
             long start = requests.start(request);
             int length = (int) (requests.end(request) - start);
             try (queueRoom) {
-                if (session.caller() == Caller.CLIENT && !queueRoom.tryRenew(length)) {
+                if (session.caller() == Caller.CLIENT && !queueRoom.tryRenew(transaction.growthBytes(length))) {
                     throw CommandException.NEEDS_TOO_MUCH;
                 }
                 transaction.add(ByteBufAllocator.DEFAULT, start, length, outer.count());

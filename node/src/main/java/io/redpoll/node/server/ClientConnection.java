@@ -257,6 +257,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         return transaction == null ? 0 : transaction.bytes();
     }
 
+    private long queueCapacity() {
+        var transaction = session.transaction();
+        return transaction == null ? 0 : transaction.capacity();
+    }
+
     /// Runs the complete requests in `input` and keeps the rest.
     private void runPending() {
         var buffer = input.get();
@@ -276,6 +281,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.deliverMail();
         raiseLimits();
         var requests = REQUESTS.get();
+        long queueBefore = queueCapacity();
         try {
             runAll(buffer, requests);
             countArguments();
@@ -284,6 +290,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             requests.shrink();
         }
         keepRequests();
+        if (queueCapacity() > queueBefore) {
+            sessions.budget().buffersGrew(session, queueCapacity() - queueBefore);
+        }
         session.reply().shrink(); // only the size of replies that wait is checked
         int replyBytes = session.reply().size();
         if (!awaitsTask || replyBytes == 0 || replyBytes > ClientOutput.UNCOUNTED_REPLY_BYTES_MAX) {

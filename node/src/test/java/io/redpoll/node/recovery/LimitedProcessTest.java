@@ -416,6 +416,19 @@ class LimitedProcessTest {
     }
 
     @Test
+    void spareRoomOfATransactionIsCounted() throws IOException {
+        var queueing = connect();
+        var id = queueing.ask("CLIENT ID").substring(1);
+        queueing.ask("MULTI");
+        queueing.ask("EXISTS " + "k".repeat(400_000));
+
+        queueing.ask("PING");
+
+        var line = client.ask("CLIENT LIST ID " + id);
+        assertTrue(field(line, "tot-mem") > 800_000, line);
+    }
+
+    @Test
     void repliesBeforeATransactionDoNotPileUp() throws IOException {
         client.ask("SETRANGE large 250000 x");
         for (int i = 0; i < 1_200; i++) {

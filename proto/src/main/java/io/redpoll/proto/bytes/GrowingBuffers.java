@@ -47,9 +47,18 @@ public final class GrowingBuffers {
             return buffer;
         }
         BufferTooLongException.check(needed);
+        return enlarge(buffer, (int) (buffer.capacity() + growthBytes(buffer, bytes)));
+    }
+
+    /// The capacity that [#makeRoom(ByteBuf, long)] would add.
+    public static long growthBytes(ByteBuf buffer, long bytes) {
         long size = buffer.writerIndex();
+        long needed = size + bytes;
+        if (needed <= buffer.capacity()) {
+            return 0;
+        }
         long preferred = Math.min(size + (size < LARGE_BYTES ? size : size / 2), BufferTooLongException.BYTES_MAX);
-        return enlarge(buffer, (int) Math.clamp(preferred, needed, needed + SPARE_BYTES_MAX));
+        return Math.clamp(preferred, needed, needed + SPARE_BYTES_MAX) - buffer.capacity();
     }
 
     private static ByteBuf enlarge(ByteBuf buffer, int capacity) {
