@@ -58,6 +58,9 @@ public final class Channels {
     /// all subscribers get the messages in the same order.
     private final Object[] orders = new Object[ORDERS];
 
+    /// The last argument of [#endElsewhere(IntPredicate)].
+    private volatile IntPredicate servedSlots = _ -> true;
+
     /// Uses Redis's default for the output limit of subscribers.
     public Channels() {
         this(() -> UNSENT_BYTES_MAX);
@@ -280,13 +283,22 @@ public final class Channels {
     ///
     /// @param isServed whether this node serves the channels of a slot
     public void endElsewhere(IntPredicate isServed) {
+        servedSlots = isServed;
         listeners(Kind.SHARD_CHANNEL).forEach((name, subscribers) -> {
             if (!isServed.test(name.slot())) {
                 for (var subscriber : subscribers) {
-                    subscriber.session().connection().execute(() -> endShardChannel(subscriber, name));
+                    subscriber.scheduleCheck(() -> endUnserved(subscriber));
                 }
             }
         });
+    }
+
+    private void endUnserved(Subscriber subscriber) {
+        for (var name : List.copyOf(subscriber.to(Kind.SHARD_CHANNEL))) {
+            if (!servedSlots.test(name.slot())) {
+                endShardChannel(subscriber, name);
+            }
+        }
     }
 
     private void endShardChannel(Subscriber subscriber, Name name) {

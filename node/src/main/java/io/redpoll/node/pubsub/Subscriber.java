@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /// A session with subscriptions.
@@ -18,6 +19,7 @@ final class Subscriber {
     private final Session session;
     private final LongSupplier unsentBytesMax;
     private final Map<Kind, Set<Name>> subscriptions = new EnumMap<>(Kind.class);
+    private final AtomicBoolean isCheckPending = new AtomicBoolean();
 
     /// @param unsentBytesMax a client with more unread output is disconnected
     Subscriber(Session session, LongSupplier unsentBytesMax) {
@@ -43,6 +45,17 @@ final class Subscriber {
                 to(Kind.CHANNEL).size(),
                 to(Kind.PATTERN).size(),
                 to(Kind.SHARD_CHANNEL).size());
+    }
+
+    /// Runs a check of the subscriptions on the session's event loop. Does nothing if one is pending, so that tasks
+    /// cannot pile up while that loop is busy. Safe for any thread.
+    void scheduleCheck(Runnable check) {
+        if (isCheckPending.compareAndSet(false, true)) {
+            session.connection().execute(() -> {
+                isCheckPending.set(false);
+                check.run();
+            });
+        }
     }
 
     /// Safe for any thread.

@@ -10,6 +10,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -35,6 +36,27 @@ class ChannelsTest {
         assertEquals(1, other.session.subscriptions());
         assertEquals(1, channels.publishInShard(Slice.of("stays"), Slice.of("m")));
         assertEquals(0, channels.publishInShard(Slice.of("goes"), Slice.of("m")));
+    }
+
+    @Test
+    void changesOfTheMapLeaveOneTaskForABusySubscriber() {
+        var tasks = new ArrayList<Runnable>();
+        var busy = new DiscardingConnection("here") {
+            @Override
+            public void execute(Runnable task) {
+                tasks.add(task);
+            }
+        };
+        var session = new Session(1, busy, new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
+        channels.subscribe(session, Kind.SHARD_CHANNEL, Name.of(Slice.of("one")));
+        channels.subscribe(session, Kind.SHARD_CHANNEL, Name.of(Slice.of("two")));
+
+        channels.endElsewhere(_ -> false);
+        channels.endElsewhere(_ -> false);
+
+        assertEquals(1, tasks.size());
+        tasks.getFirst().run();
+        assertEquals(0, session.shardSubscriptions());
     }
 
     /// A client whose event loop is the caller's thread.
