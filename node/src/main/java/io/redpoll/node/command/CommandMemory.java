@@ -2,6 +2,7 @@ package io.redpoll.node.command;
 
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.MemoryReservation;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +25,8 @@ public final class CommandMemory {
     public static final int ARGUMENTS_MAX =
             Math.clamp(HeapBudget.COMMANDS.bytesMax() / ARGUMENT_BYTES, 1, Integer.MAX_VALUE);
 
+    private static final int UNCHECKED_ARGUMENTS_MAX = 16_384;
+
     /// A write's arguments are copied to the value, to its record, and to the journal.
     private static final int COPIES_OF_A_WRITE = 3;
 
@@ -44,6 +47,11 @@ public final class CommandMemory {
 
     CommandMemory(Call call) {
         this.call = call;
+    }
+
+    /// Whether the measured heap has room for this many arguments of a master's command, which reserves nothing.
+    public static boolean heapHasRoomFor(int arguments) {
+        return arguments <= UNCHECKED_ARGUMENTS_MAX || MeasuredHeap.hasRoom((long) ARGUMENT_BYTES * arguments);
     }
 
     /// Reserves what every command needs for its arguments.

@@ -3,6 +3,7 @@ package io.redpoll.node.dispatch;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Session;
@@ -80,8 +81,11 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// @param givenUp checked while commands are held back; true ends the wait
     /// @return the number of bytes consumed by the commands that ran
     /// @throws IllegalStateException if the bytes are not commands, select a database that does not exist, or
-    ///     make a transaction too large for the heap
+    ///     make a command or a transaction too large for the heap
     public long run(long address, long length, BooleanSupplier givenUp) throws InterruptedException {
+        if (!CommandMemory.heapHasRoomFor(reader.knownArguments())) {
+            throw new IllegalStateException("it sent a command with too many arguments for the heap");
+        }
         requests.clear();
         long next = reader.read(address, address + length, requests, Integer.MAX_VALUE);
         if (reader.error() != null) {

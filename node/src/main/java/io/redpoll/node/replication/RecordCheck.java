@@ -5,7 +5,6 @@ import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -14,7 +13,6 @@ import java.util.function.BooleanSupplier;
 /// Checks a record of the master before it enters the journal. The append-only file gets its bytes unchanged, and
 /// the node does not start if they are anything but known writes. Used by one thread.
 final class RecordCheck {
-    private static final int UNCHECKED_ARGUMENTS_MAX = 16_384;
 
     private final int databases;
     private final BooleanSupplier hasFile;
@@ -60,9 +58,7 @@ final class RecordCheck {
             throw new IllegalStateException(
                     "a record holds the unknown write '" + argument(0).begin(64) + "'");
         }
-        int arguments = requests.arguments(0);
-        if (arguments > UNCHECKED_ARGUMENTS_MAX
-                && !MeasuredHeap.hasRoom((long) CommandMemory.ARGUMENT_BYTES * arguments)) {
+        if (!CommandMemory.heapHasRoomFor(requests.arguments(0))) {
             throw new IllegalStateException("a record has too many arguments for the heap");
         }
         if (!command.isWrite && command.name.equals("select")) {

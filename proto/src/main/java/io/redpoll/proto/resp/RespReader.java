@@ -75,6 +75,11 @@ public final class RespReader {
         return keptLength.length <= KEPT_MAX ? 0 : HELD_BYTES_PER_ARGUMENT * keptLength.length;
     }
 
+    /// How many arguments of the incomplete request have been parsed.
+    public int knownArguments() {
+        return keptCount;
+    }
+
     /// How many bytes of the incomplete request have been parsed, or belong to an argument whose length is known.
     public long knownBytes() {
         return resumeOffset + Math.max(0, pendingLength);
