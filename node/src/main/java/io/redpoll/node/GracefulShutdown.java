@@ -47,7 +47,7 @@ final class GracefulShutdown implements Shutdown {
     /// Whether any request for the shutdown in progress had NOSAVE or FORCE.
     private volatile boolean mayGiveUpSaving;
 
-    /// Whether a later request had NOSAVE or FORCE, and so overrides the first one.
+    /// Whether any request had NOSAVE. Unlike FORCE, that also ends a snapshot that is only slow.
     private volatile boolean isSaveOverridden;
 
     private volatile boolean isSaving;
@@ -106,9 +106,8 @@ final class GracefulShutdown implements Shutdown {
 
     private synchronized void start(Saving saving, boolean now, boolean force, Runnable refused) {
         refusals.add(refused);
-        boolean acceptsLoss = force || saving == Saving.NO;
-        mayGiveUpSaving |= acceptsLoss;
-        isSaveOverridden |= acceptsLoss && refusals.size() > 1;
+        mayGiveUpSaving |= force || saving == Saving.NO;
+        isSaveOverridden |= saving == Saving.NO;
         if (force) {
             firstRewrite.skip();
         }
