@@ -4,12 +4,16 @@ import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.Publication;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Messages that wait for one receiver, up to a number of bytes. Any thread may add messages; one thread takes them.
 public final class Outbox {
+    private static final Logger LOG = Logger.getLogger(Outbox.class.getName());
+
     /// The memory of a message besides its bytes: the object and its place in the queue.
     private static final long OVERHEAD_BYTES = 100;
 
@@ -18,6 +22,10 @@ public final class Outbox {
 
     /// How far above the ceiling the copies of smaller messages may go, so that a full node still publishes.
     private static final long EXCESS_BYTES_MAX = 8 << 20;
+
+    private static final long WARNING_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
+
+    private static volatile long warnedAtNs = System.nanoTime() - WARNING_INTERVAL_NS;
 
     private final Queue<Publication> queue = new ConcurrentLinkedQueue<>();
     private final AtomicLong bytes = new AtomicLong();
@@ -62,8 +70,17 @@ public final class Outbox {
                 return next;
             }
             dropped.increment();
+            warnOfShortage();
         }
         return null;
+    }
+
+    private static void warnOfShortage() {
+        long nowNs = System.nanoTime();
+        if (nowNs - warnedAtNs >= WARNING_INTERVAL_NS) {
+            warnedAtNs = nowNs;
+            LOG.warning("Pub/sub messages do not reach other nodes: this process has no memory left to send them");
+        }
     }
 
     boolean isEmpty() {
