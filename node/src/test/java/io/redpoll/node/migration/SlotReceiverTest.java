@@ -180,7 +180,7 @@ class SlotReceiverTest {
     }
 
     @Test
-    void noCommandRunsAfterOneThatFailed() throws Exception {
+    void transferEndsSoonAfterItsFirstError() throws Exception {
         try (var cluster = new TwoMasterCluster()) {
             var channel = channelToTarget(cluster);
             var answers = new LinkedBlockingQueue<SlotsReceived>();
