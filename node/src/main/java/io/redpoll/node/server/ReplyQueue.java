@@ -19,6 +19,12 @@ final class ReplyQueue {
     /// slow to release so many pages.
     private static final int LARGE_BYTES = 1024 * 1024;
 
+    /// If the other thread is this far behind, the event loop frees the buffer itself.
+    private static final long UNFREED_BYTES_MAX = 4 << 20;
+
+    /// The large buffers of all clients that were sent, and wait for the other thread.
+    private static final AtomicLong UNFREED_BYTES = new AtomicLong();
+
     /// With more unsent data than this, the client counts as slow.
     private static final int WAITING_BYTES_MAX = 64 * 1024;
 
@@ -156,13 +162,26 @@ final class ReplyQueue {
                 bytes.release(); // the client may have been closed for this memory
             } else if (isLast) {
                 spareBytes.addAndGet(isClosed ? 0 : -bytes.capacity());
-                Thread.startVirtualThread(bytes::release);
+                free(bytes);
             }
             if (!isClosed) {
                 // Use schedule() instead of execute(), because the event loop runs all immediate tasks before it reads
                 // from its clients again.
                 channel.eventLoop().schedule(this::goOn, 1, TimeUnit.NANOSECONDS);
             }
+        });
+    }
+
+    private static void free(ByteBuf large) {
+        if (UNFREED_BYTES.get() > UNFREED_BYTES_MAX) {
+            large.release();
+            return;
+        }
+        int capacity = large.capacity();
+        UNFREED_BYTES.addAndGet(capacity);
+        Thread.startVirtualThread(() -> {
+            large.release();
+            UNFREED_BYTES.addAndGet(-capacity);
         });
     }
 

@@ -139,6 +139,9 @@ public final class Snapshot {
                 keyspace.locks().unlock(slot);
             }
             between.run();
+            if (Thread.currentThread().isVirtual()) {
+                Thread.yield(); // other virtual threads may have only this carrier
+            }
         } while (!atEnd && !cancelled);
     }
 
