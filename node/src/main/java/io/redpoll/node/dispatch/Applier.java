@@ -7,6 +7,7 @@ import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandFinder;
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.KeyPositions;
@@ -162,6 +163,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Parses only one command, because each parsed argument takes heap memory.
     private int applyNext(long address, int length) {
+        if (!CommandMemory.heapHasRoomFor(reader.knownArguments())) {
+            throw new IllegalStateException("the snapshot has a command with too many arguments for the heap");
+        }
         requests.clear();
         long end = reader.read(address, address + length, requests, 1);
         var error = reader.error();

@@ -205,7 +205,7 @@ final class AofWalk {
     }
 
     private void records(long from) throws IOException {
-        var cursor = new RespCursor(address, size);
+        var cursor = new RespCursor(address, size, visitor::argumentsNeeded);
         long at = from;
         while (at < size && torn == null && !visitor.isDone(this)) {
             at = Memory.getByte(address + at) == '#' ? comment(at) : record(cursor, at);
@@ -332,7 +332,7 @@ final class AofWalk {
     /// length reached the disk, but its last bytes did not.
     private boolean endsInZeros(long command) {
         long end = zerosFrom();
-        return end < size && new RespCursor(address, end).read(command) == RespCursor.INCOMPLETE;
+        return end < size && new RespCursor(address, end, _ -> 0).read(command) == RespCursor.INCOMPLETE;
     }
 
     private long tearZeros(long at) throws IOException {
@@ -721,6 +721,11 @@ final class AofWalk {
             @Override
             public void command(int db, Slice[] arguments, int count) {
                 sink.command(db, arguments, count);
+            }
+
+            @Override
+            public int argumentsNeeded(int count) {
+                return sink.argumentsNeeded(count);
             }
 
             @Override

@@ -14,6 +14,15 @@ public interface CommandSink {
     /// @throws IllegalArgumentException if there is no such command
     void command(int db, Slice[] arguments, int count);
 
+    /// Called before a command is read, because each argument that is kept takes heap memory.
+    /// May throw to end the load.
+    ///
+    /// @param count the number of its arguments, including the name
+    /// @return how many of them [#command] needs; SELECT needs 2
+    default int argumentsNeeded(int count) {
+        return count;
+    }
+
     /// Receives a snapshot in RDB format, which is the whole base file or its beginning.
     ///
     /// @param path the file, for error messages

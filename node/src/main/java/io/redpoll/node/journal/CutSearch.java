@@ -75,6 +75,11 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     @Override
+    public int argumentsNeeded(int count) {
+        return 2;
+    }
+
+    @Override
     public void recordBegins(AofWalk walk, Manifest.Entry file, long at) {
         if (place == null && boundary.isAt(walk.position(), second)) {
             long keep = walk.keepAt(at);

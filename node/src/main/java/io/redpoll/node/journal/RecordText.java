@@ -58,7 +58,7 @@ public final class RecordText {
     private static int selectedIn(long frame) {
         int selected = Frame.db(frame);
         int length = Frame.length(frame);
-        var commands = new RespCursor(Frame.payload(frame), length, 2);
+        var commands = new RespCursor(Frame.payload(frame), length, _ -> 2);
         for (long at = commands.read(0); ; at = commands.read(at)) {
             if (at < 0) {
                 return NO_DB;

@@ -3,6 +3,7 @@ package io.redpoll.node.journal;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.util.Arrays;
+import java.util.function.IntUnaryOperator;
 
 /// Reads commands from a mapped file: arrays of bulk strings, strictly, nothing else.
 ///
@@ -19,19 +20,19 @@ final class RespCursor {
 
     private final long address;
     private final long limit;
-    private final int keptMax;
+    private final IntUnaryOperator argumentsNeeded;
     private Slice[] arguments = new Slice[8];
     private int count;
     private long wrongAt;
     private long number;
 
     RespCursor(long address, long limit) {
-        this(address, limit, Integer.MAX_VALUE);
+        this(address, limit, count -> count);
     }
 
-    /// @param keptMax how many [arguments][#arguments()] of a command the caller needs. Each takes heap memory
-    RespCursor(long address, long limit, int keptMax) {
-        this.keptMax = keptMax;
+    /// @param argumentsNeeded see [CommandSink#argumentsNeeded(int)]
+    RespCursor(long address, long limit, IntUnaryOperator argumentsNeeded) {
+        this.argumentsNeeded = argumentsNeeded;
         this.address = address;
         this.limit = limit;
         Arrays.setAll(arguments, i -> new Slice());
@@ -49,6 +50,7 @@ final class RespCursor {
             return malformed(from);
         }
         count = (int) number;
+        int keptMax = argumentsNeeded.applyAsInt(count);
         if (arguments.length > Math.max(count, REUSED_MAX)) {
             arguments = Arrays.copyOf(arguments, Math.max(count, REUSED_MAX));
         }

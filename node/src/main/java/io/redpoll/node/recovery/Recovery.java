@@ -2,6 +2,7 @@ package io.redpoll.node.recovery;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.SnapshotConfig;
@@ -302,6 +303,14 @@ public final class Recovery implements AutoCloseable {
                 }
 
                 @Override
+                public int argumentsNeeded(int count) {
+                    if (isRollback() && !CommandMemory.heapHasRoomFor(count)) {
+                        throw new IllegalStateException("clients have left too little heap for a long command");
+                    }
+                    return count;
+                }
+
+                @Override
                 public void fileEnds() {
                     replay.finish();
                 }
@@ -558,12 +567,17 @@ public final class Recovery implements AutoCloseable {
         try {
             libraries.restore(text);
         } catch (CommandException e) {
-            if (!hasStarted || !dispatch.state().is(ServingState.FOLLOWER)) {
+            if (!isRollback()) {
                 throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
             }
             LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
             missing.skippedInLoad();
         }
+    }
+
+    /// Whether the load in progress shares the memory with clients, and a master can replace its data if it fails.
+    private boolean isRollback() {
+        return hasStarted && dispatch.state().is(ServingState.FOLLOWER);
     }
 
     public Keyspace newKeyspace() {
