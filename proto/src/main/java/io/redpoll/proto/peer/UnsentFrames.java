@@ -1,7 +1,6 @@
 package io.redpoll.proto.peer;
 
 import io.netty.buffer.ByteBufHolder;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
@@ -17,15 +16,15 @@ final class UnsentFrames extends ChannelOutboundHandlerAdapter {
 
     private static final int CHARGE_BYTES = FRAMES_IN_A_CHARGE * InboundFrames.BUFFER_OVERHEAD_BYTES;
 
-    /// The bytes of a smaller frame count as a part of its overhead.
-    private static final int CHARGED_BYTES_MIN = 1 << 10;
+    /// Likewise, their bytes are charged in steps of this size.
+    private static final int STEP_BYTES = 2 << 10;
 
     /// The sender of a larger message has checked the memory. That message may exceed the limit of all connections.
     private static final int CHARGED_BYTES_MAX = 128 << 10;
 
     private final PeerMemory.Usage usage;
-    private final ChannelFutureListener whenSent = _ -> sent();
     private int count;
+    private long unsentBytes;
 
     UnsentFrames(PeerMemory.Usage usage) {
         this.usage = usage;
@@ -33,22 +32,21 @@ final class UnsentFrames extends ChannelOutboundHandlerAdapter {
 
     @Override
     public void write(ChannelHandlerContext context, Object frame, ChannelPromise promise) {
-        boolean completesGroup = ++count % FRAMES_IN_A_CHARGE == 0;
-        int bytes = frame instanceof ByteBufHolder data ? data.content().readableBytes() : 0;
-        var written = promise.unvoid().addListener(whenSent);
+        int length = frame instanceof ByteBufHolder data ? data.content().readableBytes() : 0;
+        int bytes = length <= CHARGED_BYTES_MAX ? length : 0;
+        var written = promise.unvoid();
         context.write(frame, written);
-        if (bytes >= CHARGED_BYTES_MIN && bytes <= CHARGED_BYTES_MAX) {
-            written.addListener(_ -> usage.charge(0, -bytes));
-            usage.charge(0, bytes);
-        }
-        if (completesGroup) {
-            usage.charge(CHARGE_BYTES, 0);
-        }
+        add(1, bytes); // after the write, because a charge may close the connection
+        written.addListener(_ -> add(-1, -bytes));
     }
 
-    private void sent() {
-        if (count-- % FRAMES_IN_A_CHARGE == 0) {
-            usage.charge(-CHARGE_BYTES, 0);
+    private void add(int frames, int bytes) {
+        long groups = (count + frames) / FRAMES_IN_A_CHARGE - count / FRAMES_IN_A_CHARGE;
+        long steps = (unsentBytes + bytes) / STEP_BYTES - unsentBytes / STEP_BYTES;
+        count += frames;
+        unsentBytes += bytes;
+        if (groups != 0 || steps != 0) {
+            usage.charge(groups * CHARGE_BYTES, steps * STEP_BYTES);
         }
     }
 }
