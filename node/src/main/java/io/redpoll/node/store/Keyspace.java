@@ -295,8 +295,9 @@ public final class Keyspace {
     public long flushLocked(int database) {
         if (database != ALL) {
             var content = databaseIfPresent(database);
-            if (snapshot != null && content != null) {
-                snapshot.beforeFlush(content);
+            var running = snapshot;
+            if (running != null && content != null) {
+                running.beforeFlush(content);
             }
             return empty(database, bytesPerKey());
         }
@@ -352,8 +353,9 @@ public final class Keyspace {
     public void exchangeLocked(int one, int other) {
         var first = database(one);
         var second = database(other);
-        if (snapshot != null) {
-            snapshot.beforeExchange(one, other);
+        var running = snapshot;
+        if (running != null) {
+            running.beforeExchange(one, other);
         }
         first.exchange(second);
     }
@@ -494,8 +496,9 @@ public final class Keyspace {
     }
 
     private void cancelSnapshot() {
-        if (snapshot != null) {
-            snapshot.cancel();
+        var running = snapshot;
+        if (running != null) {
+            running.cancel();
         }
     }
 }
