@@ -19,6 +19,7 @@ import io.redpoll.node.store.Event;
 import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.KeyChangeListener;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.LoadTooLargeException;
 import io.redpoll.node.store.Removal;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
@@ -386,6 +387,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     static void run(Command command, Call call) {
         try {
             command.handler.run(call);
+        } catch (LoadTooLargeException e) {
+            throw e; // as an error, it would only skip the command
         } catch (RuntimeException e) {
             var error = Execution.errorOf(command, e);
             throw error == CommandException.INTERNAL ? e : error;

@@ -152,9 +152,9 @@ public final class LoadLimit {
         }
     }
 
-    private IllegalStateException loadFailure() {
+    private LoadTooLargeException loadFailure() {
         isExceeded = true;
-        return new IllegalStateException("no memory is left after " + keyspace.usedMemory() + " bytes of data");
+        return new LoadTooLargeException(keyspace.usedMemory());
     }
 
     private long freeBytes() {
