@@ -23,7 +23,7 @@ final class UnsentFrames extends ChannelOutboundHandlerAdapter {
     private static final int CHARGED_BYTES_MAX = 128 << 10;
 
     private final PeerMemory.Usage usage;
-    private int count;
+    private long count;
     private long unsentBytes;
 
     UnsentFrames(PeerMemory.Usage usage) {
