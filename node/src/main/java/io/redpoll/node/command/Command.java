@@ -153,7 +153,7 @@ public final class Command {
     /// Whether a worker thread can run the whole command. Commands that concern the connection stay on its event loop,
     /// and scripts decide for themselves when to move to a worker thread.
     public boolean mayMoveToWorker() {
-        return (isRead || isWrite) && group != Group.SCRIPTING;
+        return (isRead || isWrite) && group != Group.SCRIPTING && !declared.staysOnLoop;
     }
 
     /// Does the part of a call's work that needs no lock.

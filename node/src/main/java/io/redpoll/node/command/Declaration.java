@@ -23,6 +23,7 @@ public final class Declaration {
     KeyFinder.@Nullable Finder finder;
     boolean onlyHolds;
     boolean looksElsewhere;
+    boolean staysOnLoop;
 
     @Nullable
     Function<Call, Handler> preparation;
@@ -112,6 +113,12 @@ public final class Declaration {
     /// except in cluster mode.
     public Declaration looksElsewhere() {
         looksElsewhere = true;
+        return this;
+    }
+
+    /// The command never moves to a worker thread, because its client must wait for work in the background.
+    public Declaration staysOnLoop() {
+        staysOnLoop = true;
         return this;
     }
 

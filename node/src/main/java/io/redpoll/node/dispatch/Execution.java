@@ -158,7 +158,7 @@ final class Execution implements KeyChangeListener {
             session.discardReply();
         }
         try {
-            if (command.isWrite && access.keys().isSnapshotRunning()) {
+            if (command.isWrite && access.keys().isSnapshotRunning() && command.mayMoveToWorker()) {
                 expectCopies(call);
             }
             if (notifications.isOn()) {

@@ -50,6 +50,7 @@ public final class MigrateCommands implements Family {
             .keys(MigrateCommands::keysOfMigrate)
             .access(KeyAccess.TAKES, KeyAccess.TAKES)
             .also(Category.DANGEROUS)
+            .staysOnLoop()
             .by(this::migrate);
 
     /// Replies with OK when the other server has the keys and they are deleted here; with NOKEY if none of them exists;

@@ -5,9 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.Node;
+import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.recovery.AllKinds;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.rpc.FollowerMessage;
+import io.redpoll.proto.rpc.Hello;
+import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
@@ -17,7 +21,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -92,6 +98,37 @@ class MigrateCommandsTest {
         assertEquals("+OK", to("more 0 5000 AUTH2 default secret"), "by the connection that is there");
         there.ask("SELECT 0");
         assertEquals("$v", there.ask("GET more"));
+    }
+
+    @Test
+    void thousandsOfKeysMoveWithOneCommand() throws IOException {
+        var keys = IntStream.range(0, 3_000).mapToObj(Integer::toString).toList();
+        here.ask("MSET " + String.join(" v ", keys) + " v");
+
+        assertEquals("+OK", to("\"\" 0 5000 AUTH secret KEYS " + String.join(" ", keys)));
+
+        assertEquals(":0", here.ask("DBSIZE"));
+        assertEquals(":3000", there.ask("DBSIZE"));
+    }
+
+    /// The snapshot stalls at the first key, whose slot comes before that of the set.
+    @Test
+    void largeValueMovesDuringASnapshot() throws Exception {
+        here.ask("SETRANGE b 30000000 x");
+        here.ask("EVAL \"for i = 1, 100000 do redis.call('SADD', 'a', 'm' .. i) end\" 0");
+        try (var replica = new TestPeer(node.port())) {
+            var stream = ReplicationGrpc.newBlockingV2Stub(replica.channel).stream();
+            stream.write(FollowerMessage.newBuilder()
+                    .setHello(Hello.newBuilder().setNodeId("c".repeat(40)))
+                    .build());
+            Await.until(
+                    "the snapshot runs",
+                    () -> Objects.requireNonNull(stream.read()).hasSnapshot());
+
+            assertEquals("+OK", to("a 0 5000 AUTH secret"));
+        }
+
+        assertEquals(":100000", there.ask("SCARD a"));
     }
 
     @Test
