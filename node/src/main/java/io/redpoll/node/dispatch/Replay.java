@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// they stay in order. A command that does not have exactly one key, or has very many arguments, runs alone, after all
 /// commands before it. No other thread may use the keyspace meanwhile.
 ///
-/// With a memory limit there is only one lane. Otherwise a lane could write before another one has deleted, and
-/// the data would grow beyond what the node ever held.
+/// With a memory limit or `maxmemory` there is only one lane. Otherwise a lane could write before another one has
+/// deleted, and the data would grow beyond what the node ever held.
 ///
 /// Used by the thread that reads the file.
 public final class Replay implements AutoCloseable {
@@ -41,7 +41,7 @@ public final class Replay implements AutoCloseable {
     public Replay(DispatchContext shared, Keyspace keyspace, Runnable afterCommand) {
         this.afterCommand = afterCommand;
         alone = Applier.ofFile(shared, keyspace, this::failed);
-        int count = MemoryCeiling.LIMIT_BYTES > 0
+        int count = MemoryCeiling.PROCESS.bytes() > 0
                 ? 1
                 : Math.clamp(
                         HeapBudget.COMMANDS.bytesMax() / LANE_BYTES,

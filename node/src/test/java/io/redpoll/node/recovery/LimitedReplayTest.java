@@ -385,6 +385,9 @@ class LimitedReplayTest {
             }
         }
         assertAfterRestart("$small", "GET b");
+        try (var withoutContainer = new NodeProcess(directory, "--appendonly", "yes", "--maxmemory", "200mb")) {
+            assertTrue(withoutContainer.peakMib() < LIMIT_MIB, withoutContainer.peakMib() + " MiB");
+        }
     }
 
     @Test
