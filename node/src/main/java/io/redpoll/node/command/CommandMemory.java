@@ -1,8 +1,8 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.store.LoadLimit;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.MemoryReservation;
 import java.util.concurrent.TimeUnit;
@@ -24,8 +24,6 @@ public final class CommandMemory {
     /// A command with more arguments never fits into this heap.
     public static final int ARGUMENTS_MAX =
             Math.clamp(HeapBudget.COMMANDS.bytesMax() / ARGUMENT_BYTES, 1, Integer.MAX_VALUE);
-
-    private static final int UNCHECKED_ARGUMENTS_MAX = 16_384;
 
     /// A write's arguments are copied to the value, to its record, and to the journal.
     private static final int COPIES_OF_A_WRITE = 3;
@@ -49,9 +47,9 @@ public final class CommandMemory {
         this.call = call;
     }
 
-    /// Whether the measured heap has room for this many arguments of a master's command, which reserves nothing.
+    /// Like [LoadLimit#heapHasRoom(long)], for a command with this many arguments.
     public static boolean heapHasRoomFor(int arguments) {
-        return arguments <= UNCHECKED_ARGUMENTS_MAX || MeasuredHeap.hasRoom((long) ARGUMENT_BYTES * arguments);
+        return LoadLimit.heapHasRoom((long) ARGUMENT_BYTES * arguments);
     }
 
     /// Reserves what every command needs for its arguments.
@@ -120,7 +118,12 @@ public final class CommandMemory {
 
     /// Like [#reserve(long)], in the heap.
     public void reserveHeap(long bytes) {
-        if (bytes > UNRESERVED_HEAP_BYTES_MAX && !call.mustRun()) {
+        if (bytes <= UNRESERVED_HEAP_BYTES_MAX) {
+            return;
+        }
+        if (call.mustRun()) {
+            call.data().requireReplicaHeap(bytes);
+        } else {
             acquire(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
         }
     }

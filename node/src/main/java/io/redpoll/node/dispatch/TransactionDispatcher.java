@@ -123,9 +123,12 @@ final class TransactionDispatcher {
         if (isMovable && STEPS_OF_AN_ARGUMENT * transaction.count() > Call.STEPS_ON_LOOP_MAX) {
             leaveLoop(transaction); // first, because it takes long to read as many commands
         }
-        if (!queued.tryClearFor(transaction.count(), transaction.arguments()) && session.caller() == Caller.CLIENT) {
-            watchedKeys.discard(session);
-            throw CommandException.execAborted(CommandException.NEEDS_TOO_MUCH);
+        if (!queued.tryClearFor(transaction.count(), transaction.arguments())) {
+            if (session.caller() == Caller.CLIENT) {
+                watchedKeys.discard(session);
+                throw CommandException.execAborted(CommandException.NEEDS_TOO_MUCH);
+            }
+            access.requireReplicaHeap(transaction.heapBytes());
         }
         var bytes = transaction.queue();
         if (bytes != null) {

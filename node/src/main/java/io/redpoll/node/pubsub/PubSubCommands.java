@@ -19,6 +19,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.NamePattern;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.store.LoadLimit;
 import io.redpoll.proto.process.HeapBudget;
 
 /// The commands of pub/sub: SUBSCRIBE, PUBLISH and similar ones.
@@ -144,8 +145,8 @@ public final class PubSubCommands implements Family {
     /// A message is copied to the heap for subscribers, for other nodes, and for replicas that speak RESP.
     private static void reserveCopies(Call call) {
         long bytes = 3L * Math.min(call.at(2).length(), Channels.MESSAGE_BYTES_MAX);
-        if (bytes > HeapBudget.COMMANDS.bytesMax()) {
-            throw CommandException.NEEDS_TOO_MUCH; // also for a master, whose commands reserve nothing
+        if (bytes > HeapBudget.COMMANDS.bytesMax() || (call.mustRun() && !LoadLimit.heapHasRoom(bytes))) {
+            throw CommandException.NEEDS_TOO_MUCH; // a master's message is dropped, and the replication continues
         }
         call.memory().reserveHeap(bytes);
     }

@@ -267,6 +267,13 @@ public final class Access {
         keyspace.loadLimit().refuseIfReplicating();
     }
 
+    /// Called before a master's command takes this much heap.
+    ///
+    /// @throws ReplicaFullException if it does not fit; the replica then needs a full resynchronization
+    public void requireReplicaHeap(long bytes) {
+        keyspace.loadLimit().requireReplicaHeap(bytes);
+    }
+
     /// See [LoadLimit#tryReplicaRoom(long)].
     public boolean tryReplicaRoom(long bytes) {
         return keyspace.loadLimit().tryReplicaRoom(bytes);

@@ -2,6 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.memory.Swap;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,8 @@ public final class LoadLimit {
 
     /// How long a replica waits for clients to be closed and for buffers to be written.
     private static final int REPLICA_WAIT_MS_MAX = 1_000;
+
+    private static final int UNCHECKED_HEAP_BYTES_MAX = 1 << 20;
 
     /// Loads all files into the empty keyspace.
     @FunctionalInterface
@@ -79,7 +82,7 @@ public final class LoadLimit {
     /// Until [#endReplication()], a write that does not fit fails, and so do all writes after it.
     public void beginReplication() {
         isExceeded = false;
-        isReplicating = MemoryCeiling.LIMIT_BYTES > 0;
+        isReplicating = true;
     }
 
     public void endReplication() {
@@ -112,7 +115,7 @@ public final class LoadLimit {
 
     /// Whether the replication has room for this many more bytes. If not, it [fails][#isExceeded()].
     boolean tryReplicaRoom(long bytes) {
-        if (isReplicating && (isExceeded || !awaitReplicaRoom(bytes))) {
+        if (isReplicating && MemoryCeiling.LIMIT_BYTES > 0 && (isExceeded || !awaitReplicaRoom(bytes))) {
             isExceeded = true;
             return false;
         }
@@ -120,10 +123,26 @@ public final class LoadLimit {
     }
 
     void refuseIfReplicating() {
-        if (isReplicating) {
-            isExceeded = true;
-            throw new ReplicaFullException();
+        if (isReplicating && MemoryCeiling.LIMIT_BYTES > 0) {
+            throw replicationFailure();
         }
+    }
+
+    /// Stops the replication if clients have left less than this much of the heap, which is always limited.
+    void requireReplicaHeap(long bytes) {
+        if (isReplicating && !heapHasRoom(bytes)) {
+            throw replicationFailure();
+        }
+    }
+
+    /// Whether the measured heap has room for this much of a master's command, which is charged to nobody.
+    public static boolean heapHasRoom(long bytes) {
+        return bytes <= UNCHECKED_HEAP_BYTES_MAX || MeasuredHeap.hasRoom(bytes);
+    }
+
+    private ReplicaFullException replicationFailure() {
+        isExceeded = true;
+        return new ReplicaFullException();
     }
 
     /// Stops a load or the replication if this many more bytes do not fit. From any thread, while the data is
