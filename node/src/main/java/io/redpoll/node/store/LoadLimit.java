@@ -123,7 +123,7 @@ public final class LoadLimit {
     }
 
     void refuseIfReplicating() {
-        if (isReplicating && MemoryCeiling.LIMIT_BYTES > 0) {
+        if (isReplicating) {
             throw replicationFailure();
         }
     }
