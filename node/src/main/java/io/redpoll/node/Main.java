@@ -28,6 +28,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -109,7 +111,8 @@ public final class Main {
                 .warning(KeyspaceDirectives.maxmemoryBytes(config))
                 .ifPresent(LOG::warning);
         var slab = new Slab();
-        limitMemory(config.follow(KeyspaceDirectives::maxmemoryBytes, next -> limitMemory(next, slab)), slab);
+        var acceptsAllData = new AtomicReference<BooleanSupplier>(() -> true);
+        limitMemory(config, slab, () -> acceptsAllData.get().getAsBoolean());
         long acceptedBytes = ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
         Swap.PROCESS.enable(
                 new Swap.Settings(() -> SnapshotConfig.of(config).directory(), slab::reserved, acceptedBytes));
@@ -123,11 +126,14 @@ public final class Main {
         HeapCleaner.start();
         node.start();
         role.set(node::role);
+        acceptsAllData.set(() -> node.role() == RedisLogFormatter.REPLICA);
         systemd.ready("Ready to accept connections");
     }
 
-    private static void limitMemory(long maxmemoryBytes, Slab slab) {
-        MemoryCeiling.PROCESS.limitTo(() -> ProcessMemoryLimit.ofProcess().bytesFor(maxmemoryBytes, slab.reserved()));
+    private static void limitMemory(Config config, Slab slab, BooleanSupplier acceptsAllData) {
+        Consumer<Long> limit = maxmemoryBytes ->
+                MemoryCeiling.PROCESS.limitTo(new DerivedMemoryLimit(maxmemoryBytes, slab::reserved, acceptsAllData));
+        limit.accept(config.follow(KeyspaceDirectives::maxmemoryBytes, limit::accept));
     }
 
     private static RedisLogFormatter lines(Supplier<Character> role, ProcessConfig settings) {

@@ -48,6 +48,23 @@ class ProcessCeilingTest {
         }
     }
 
+    /// As in Redis, `maxmemory` does not stop a script that has written.
+    @Test
+    void scriptsAboveMaxmemoryDoNotRaiseTheCeiling() throws IOException {
+        try (var node = start();
+                var client = new RespClient(node.port)) {
+            client.ask("CONFIG SET maxmemory 64mb");
+            long ceiling = client.info("mem_ceiling");
+
+            for (int i = 0; i < 4; i++) {
+                client.ask("EVAL \"redis.call('DEL', 'none') redis.call('SETRANGE', KEYS[1], 4e7, 'x')\" 1 " + i);
+            }
+
+            assertTrue(client.info("used_memory") > 2 * (64 << 20));
+            assertEquals(ceiling, client.info("mem_ceiling"));
+        }
+    }
+
     /// The test writes the kernel's file, so that it also runs without cgroup v2.
     @Test
     void clientsWhoseSocketsFillTheContainerAreReset() throws IOException {

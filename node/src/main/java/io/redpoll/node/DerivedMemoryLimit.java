@@ -1,0 +1,35 @@
+package io.redpoll.node;
+
+import io.redpoll.node.config.ProcessMemoryLimit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/// The memory limit of the process for one value of `maxmemory`: see [ProcessMemoryLimit#bytesFor(long, long)].
+///
+/// Data above `maxmemory` raises the limit only if it cannot be refused. Otherwise, writes that `maxmemory` does not
+/// stop would raise their own limit. Used by one thread at a time.
+final class DerivedMemoryLimit implements LongSupplier {
+    private final long maxmemoryBytes;
+    private final LongSupplier dataBytes;
+    private final BooleanSupplier acceptsAllData;
+    private long acceptedBytes;
+
+    /// Whether all data was accepted at the last call. It may have grown after that call.
+    private boolean wasAccepting = true;
+
+    /// @param acceptsAllData whether the node loads its files, or is a replica
+    DerivedMemoryLimit(long maxmemoryBytes, LongSupplier dataBytes, BooleanSupplier acceptsAllData) {
+        this.maxmemoryBytes = maxmemoryBytes;
+        this.dataBytes = dataBytes;
+        this.acceptsAllData = acceptsAllData;
+    }
+
+    @Override
+    public long getAsLong() {
+        boolean isAccepting = acceptsAllData.getAsBoolean();
+        long bytes = dataBytes.getAsLong();
+        acceptedBytes = isAccepting || wasAccepting ? bytes : Math.min(acceptedBytes, bytes);
+        wasAccepting = isAccepting;
+        return ProcessMemoryLimit.ofProcess().bytesFor(maxmemoryBytes, acceptedBytes);
+    }
+}
