@@ -9,11 +9,17 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.redpoll.proto.http.HttpPort;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 
 /// The page `/metrics`, which Prometheus reads: the metrics of the program, and those of the JVM: memory, threads and
 /// pauses.
 public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
     private static final String OPEN_METRICS = "application/openmetrics-text";
+
+    /// The heap holds up to five times as much, while one page is made and two others are unread.
+    private static final long BYTES_MAX = Math.max(3 << 20, Runtime.getRuntime().maxMemory() / 20);
 
     private final PrometheusMeterRegistry registry;
     private final JvmGcMetrics garbageCollection = new JvmGcMetrics();
@@ -34,11 +40,30 @@ public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
     }
 
     @Override
-    public HttpPort.Page page(String accept) {
+    public HttpPort.Page page(String accept) throws IOException {
         var type = accept.contains(OPEN_METRICS)
                 ? OPEN_METRICS + "; version=1.0.0; charset=utf-8"
                 : "text/plain; version=0.0.4; charset=utf-8";
-        return new HttpPort.Page(type, registry.scrape(type));
+        var body = new LimitedBuffer();
+        registry.scrape(body, type);
+        return new HttpPort.Page(type, body.bytes.toByteArray());
+    }
+
+    private static final class LimitedBuffer extends OutputStream {
+        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+        @Override
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] more, int offset, int length) throws IOException {
+            if (length > BYTES_MAX - bytes.size()) {
+                throw new IOException("the page has more than " + BYTES_MAX + " bytes: raise the memory limit or -Xmx");
+            }
+            bytes.write(more, offset, length);
+        }
     }
 
     @Override

@@ -42,8 +42,13 @@ public final class HttpPort implements AutoCloseable {
         listener = new HttpListener(address, tls, LIMITS, this::route);
     }
 
-    /// A text and its MIME type.
-    public record Page(String type, String text) {}
+    /// A text in UTF-8 and its MIME type. Nobody may change the bytes.
+    @SuppressWarnings("ArrayRecordComponent") // pages are never compared
+    public record Page(String type, byte[] body) {
+        public Page(String type, String text) {
+            this(type, text.getBytes(StandardCharsets.UTF_8));
+        }
+    }
 
     /// Creates a page for each request.
     @FunctionalInterface
@@ -51,7 +56,8 @@ public final class HttpPort implements AutoCloseable {
         /// The current page.
         ///
         /// @param accept the client's `Accept` header; empty if there is none
-        Page page(String accept);
+        /// @throws IOException if there is no page now; the client gets the message with status 503
+        Page page(String accept) throws IOException;
     }
 
     /// The login for a page.
@@ -87,10 +93,16 @@ public final class HttpPort implements AutoCloseable {
 
     /// A page stays in the heap until its client has read it, so only the latest ones may wait for that.
     private synchronized void sendPage(HttpExchange exchange, Pages pages) {
-        var page = pages.page(Objects.requireNonNullElse(exchange.header("Accept"), ""));
+        Page page;
+        try {
+            page = pages.page(Objects.requireNonNullElse(exchange.header("Accept"), ""));
+        } catch (IOException e) {
+            answer(exchange, 503, new Page(TEXT, e.getMessage() + "\n"));
+            return;
+        }
         answer(exchange, 200, page);
         latestPages.add(exchange);
-        int countMax = Math.clamp(UNREAD_BYTES_MAX / (page.text().length() + 1), 2, PAGE_REQUESTS_MAX);
+        int countMax = Math.clamp(UNREAD_BYTES_MAX / (page.body().length + 1), 2, PAGE_REQUESTS_MAX);
         while (latestPages.size() > countMax) {
             latestPages.remove().abortIfUnsent();
         }
@@ -135,7 +147,7 @@ public final class HttpPort implements AutoCloseable {
 
     private static void answer(HttpExchange exchange, int code, Page page) {
         exchange.setHeader("Content-Type", page.type());
-        exchange.send(code, page.text().getBytes(StandardCharsets.UTF_8));
+        exchange.send(code, page.body());
     }
 
     @Override

@@ -23,10 +23,10 @@ class HttpPortTest {
                 assertEquals('H', slow.getInputStream().read());
                 for (int i = 0; i < 5; i++) {
                     try (var fast = request(address)) {
-                        assertTrue(readAll(fast) > page.text().length());
+                        assertTrue(readAll(fast) > page.body().length);
                     }
                 }
-                assertTrue(readAll(slow) < page.text().length());
+                assertTrue(readAll(slow) < page.body().length);
             }
         }
     }
