@@ -668,7 +668,7 @@ public final class Node implements AutoCloseable {
         if (config.ioThreads() > Cores.EVENT_LOOPS_MAX) {
             LOG.log(
                     Level.WARNING,
-                    "io-threads is {0}, but the memory limit of the process allows only {1}. Raise it for more",
+                    "io-threads is {0}, but the memory limit of the process allows only {1}. Raise it, or -Xmx",
                     new Object[] {config.ioThreads(), Cores.EVENT_LOOPS_MAX});
         }
         return Math.min(config.ioThreads(), Cores.EVENT_LOOPS_MAX);

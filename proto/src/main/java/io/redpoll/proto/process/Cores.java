@@ -5,13 +5,17 @@ package io.redpoll.proto.process;
 public final class Cores {
     private static final long BYTES_FOR_CORE = 128 << 20;
 
-    /// The cores that the process may use, but at most one for each 128 MiB of its memory limit.
-    public static final int USABLE = usable(Runtime.getRuntime().availableProcessors());
+    /// Each event loop keeps up to 2 MB of the heap that is not charged.
+    private static final int THREADS_OF_HEAP =
+            Math.clamp(Runtime.getRuntime().maxMemory() / (8 << 20), 1, Integer.MAX_VALUE);
 
-    /// The most event loops that the memory limit can hold. Each keeps up to 2 MB of the heap that is not charged.
+    /// The cores that the process may use, but at most one for each 128 MiB of its memory limit and 8 MB of its heap.
+    public static final int USABLE = usable(Math.min(Runtime.getRuntime().availableProcessors(), THREADS_OF_HEAP));
+
+    /// The most event loops that the memory limit and the heap can hold.
     public static final int EVENT_LOOPS_MAX = MemoryCeiling.LIMIT_BYTES == 0
-            ? Integer.MAX_VALUE
-            : Math.clamp(MemoryCeiling.LIMIT_BYTES / (BYTES_FOR_CORE / 2), 1, Integer.MAX_VALUE);
+            ? THREADS_OF_HEAP
+            : Math.clamp(MemoryCeiling.LIMIT_BYTES / (BYTES_FOR_CORE / 2), 1, THREADS_OF_HEAP);
 
     private Cores() {}
 
