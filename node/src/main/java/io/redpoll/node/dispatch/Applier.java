@@ -365,6 +365,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private void runHeld(Command command) {
         access.begin(session.db(), Access.BEFORE_ALL);
         call.memory().awaitRoom(0);
+        // Clients may have taken the heap while the command waited for its locks.
+        access.requireReplicaHeap((long) CommandMemory.ARGUMENT_BYTES * call.count());
         access.watching(isServed && (notifier.isNeeded() || waits.any()));
         try {
             run(command, call);
