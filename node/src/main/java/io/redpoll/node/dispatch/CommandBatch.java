@@ -34,6 +34,12 @@ final class CommandBatch {
         count = 0;
     }
 
+    /// Frees the arrays for the arguments of an empty batch.
+    void shrink() {
+        addresses = new long[0];
+        lengths = new int[0];
+    }
+
     void add(Command command, int database, Slice[] arguments, int argumentCount) {
         int at = starts[count];
         int end = at + argumentCount;

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
@@ -66,6 +67,14 @@ public final class Replay implements AutoCloseable {
             finish();
             alone.apply(command, db, arguments, count);
             afterCommand.run();
+        }
+    }
+
+    /// Called before a command with this many arguments is read. A very long one may need the heap of all lanes.
+    public void prepareFor(int count) {
+        if (count > LANE_BYTES / CommandMemory.ARGUMENT_BYTES) {
+            finish();
+            lanes.forEach(Lane::shrink);
         }
     }
 
@@ -162,6 +171,12 @@ public final class Replay implements AutoCloseable {
             }
             free.acquireUninterruptibly(BATCHES);
             free.release(BATCHES);
+        }
+
+        /// Frees the arrays that have grown. Call it after [#finish()].
+        private void shrink() {
+            filling.shrink();
+            idle.forEach(CommandBatch::shrink);
         }
 
         private void close() {

@@ -304,6 +304,7 @@ public final class Recovery implements AutoCloseable {
 
                 @Override
                 public int argumentsNeeded(int count) {
+                    replay.prepareFor(count);
                     if (isRollback() && !CommandMemory.heapHasRoomFor(count)) {
                         throw new IllegalStateException("clients have left too little heap for a long command");
                     }
