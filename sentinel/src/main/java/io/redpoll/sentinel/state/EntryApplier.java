@@ -449,6 +449,9 @@ final class EntryApplier {
 
     /// Moves a former voter to its next shard. It stays where it is if that shard no longer exists.
     private void moveReplica(LeavingVoter left, ShardEntry.Builder from) {
+        if (!from.getReplicasList().contains(left.getNodeId())) {
+            return; // an adopted map may have the same mark many times
+        }
         for (var target : map.getShardsBuilderList()) {
             if (target.getId().equals(left.getNextShardId())) {
                 var others = without(from.build(), left.getNodeId());

@@ -144,7 +144,7 @@ class StateLimitsTest {
 
     /// The entry is not checked against the limits, so it must not enlarge the state.
     @Test
-    void voterMovesToOnlyOneOfSeveralShardsWithTheSameId() {
+    void voterMovesOnceDespiteRepeatedMarksAndShardIds() {
         var forged = ControlSnapshot.newBuilder();
         var map = forged.getMapBuilder();
         map.addShardsBuilder()
@@ -155,6 +155,7 @@ class StateLimitsTest {
                 .addLeavingBuilder()
                 .setNodeId("r")
                 .setNextShardId("same");
+        map.getShardsBuilder(0).addLeaving(map.getShards(0).getLeaving(0));
         map.addShardsBuilder().setName("b").setId("same");
         map.addShardsBuilder().setName("c").setId("same");
         var report = ControlEntry.newBuilder();
