@@ -90,7 +90,10 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
             if (bytes > FREE_BYTES) {
                 HEAP.charge(bytes);
                 chargedBytes += bytes;
-                if (isState.getAsBoolean() ? chargedBytes > STATE_BYTES_MAX : HEAP.usedBytes() > HEAP.bytesMax()) {
+                // A sentinel has room for one state of each node, which comes in a stream.
+                boolean isPrepaid = isState.getAsBoolean() && !method.getType().serverSendsOneMessage();
+                if ((isState.getAsBoolean() && chargedBytes > STATE_BYTES_MAX)
+                        || (!isPrepaid && HEAP.usedBytes() > HEAP.bytesMax())) {
                     release();
                     throw new IOException("its reply is too large for the heap");
                 }

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -20,9 +21,12 @@ import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -42,6 +46,10 @@ final class Elections implements Election.Coordinator {
     private final Events events;
     private final MonotonicClock clock;
     private final String coordinator;
+
+    /// The unanswered requests for promises, by shard, node id and address. A later one cancels the earlier one,
+    /// so that they cannot pile up for a node that does not answer.
+    private final Map<List<String>, Context.CancellableContext> openPromises = new ConcurrentHashMap<>();
 
     Elections(
             ControlGroup group,
@@ -187,7 +195,13 @@ final class Elections implements Election.Coordinator {
                 PromiseRequest request,
                 int timeoutMs,
                 Consumer<@Nullable PromiseReply> then) {
-            Thread.ofVirtual().name("promise of " + node.getId()).start(() -> {
+            var recipient = List.of(shard.name(), node.getId(), node.getHost() + ":" + node.getPort());
+            var call = Context.ROOT.withCancellation();
+            var outdated = openPromises.put(recipient, call);
+            if (outdated != null) {
+                outdated.close();
+            }
+            Thread.ofVirtual().name("promise of " + node.getId()).start(call.wrap(() -> {
                 Step step = () -> then.accept(null);
                 try {
                     var reply = channels.node(shard, node, timeoutMs).promise(request);
@@ -195,10 +209,11 @@ final class Elections implements Election.Coordinator {
                 } catch (StatusRuntimeException unanswered) {
                     // The election does without this node, or fails.
                 } finally {
+                    openPromises.remove(recipient, call);
                     steps.add(step);
                     LockSupport.unpark(owner);
                 }
-            });
+            }));
         }
 
         @Override
