@@ -4,6 +4,7 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.NativeHeap;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.process.MemoryCeiling;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
@@ -32,6 +33,11 @@ public final class Defragmenter implements AutoCloseable {
     /// During replay, a round runs only if at least this much more is wasted than after the last one.
     private static final long REPLAY_WASTE_BYTES_MIN = 8 << 20;
 
+    /// A replay may waste this much, or as much as it uses, even if there is no ceiling.
+    private static final long UNLIMITED_WASTE_BYTES_MAX = 256L << 20;
+
+    private static final int CALLS_FOR_A_CHECK = 256;
+
     private final Keyspace keyspace;
     private final Slab slab;
     private final KeyspaceConfig config;
@@ -49,7 +55,7 @@ public final class Defragmenter implements AutoCloseable {
     private volatile long wasteLeftBytes;
 
     /// The same for the rounds of a replay, whose keys the background thread may not see.
-    private long replayWasteLeftBytes;
+    private volatile long replayWasteLeftBytes;
 
     private long resumedNs;
     private int periods = 1;
@@ -108,9 +114,9 @@ public final class Defragmenter implements AutoCloseable {
         LockSupport.unpark(thread);
     }
 
-    /// Defragments in the calling thread if the process has less memory left than is wasted. For the replay of a
-    /// file, which frees and allocates faster than a background thread could follow. The caller holds
-    /// no slot lock.
+    /// Defragments in the calling thread if the process has less memory left than is wasted, or if most of it is.
+    /// For the replay of a file, which frees and allocates faster than a background thread could follow. The caller
+    /// holds no slot lock.
     ///
     /// @param loaded the keyspace that the replay fills
     public void compactIfShortOfMemory(Keyspace loaded) {
@@ -118,10 +124,17 @@ public final class Defragmenter implements AutoCloseable {
         if (ceiling.bytes() > 0 && loaded.reclaiming() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
             loaded.reclaimer().awaitEnd();
         }
-        if (ceiling.hasRoom(ceiling.bytes() / 4) || ceiling.hasRoom(wasteBytes())) { // the first check takes no lock
-            return;
+        // The first check takes no lock.
+        boolean isShort = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(wasteBytes());
+        if (isShort || isMostlyWaste()) {
+            compactAfterReplay(loaded);
         }
-        compactAfterReplay(loaded);
+    }
+
+    /// For a process without a ceiling. Looks only at some calls, because that takes locks.
+    private boolean isMostlyWaste() {
+        return ThreadLocalRandom.current().nextInt(CALLS_FOR_A_CHECK) == 0
+                && wasteBytes() - replayWasteLeftBytes > Math.max(UNLIMITED_WASTE_BYTES_MAX, slab.used());
     }
 
     private synchronized void compactAfterReplay(Keyspace loaded) {

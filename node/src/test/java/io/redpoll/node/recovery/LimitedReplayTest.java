@@ -96,6 +96,25 @@ class LimitedReplayTest {
         assertAfterRestart(":2001", "STRLEN 200016");
     }
 
+    @Test
+    void replayDefragmentsWithoutAnyLimit() throws IOException {
+        writeFile(IntStream.iterate(30_000, bytes -> bytes < 120_000, bytes -> bytes + bytes / 4)
+                .mapToObj(LimitedReplayTest::fragmenting)
+                .flatMap(commands -> commands));
+
+        try (var node = new NodeProcess(directory, "--appendonly", "yes")) {
+            assertTrue(node.peakMib() < 900, node.peakMib() + " MiB");
+        }
+    }
+
+    /// Writes 150 MB in values of this size, and deletes most of them.
+    private static Stream<String> fragmenting(int bytes) {
+        int count = 150_000_000 / bytes;
+        return Stream.concat(
+                IntStream.range(0, count).mapToObj(i -> "SETRANGE " + bytes + ":" + i + " " + bytes + " x"),
+                IntStream.range(0, count).filter(i -> i % 8 > 0).mapToObj(i -> "DEL " + bytes + ":" + i));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"yes", "no"})
     void restartsWithoutTheRaisedLimitOfAnEncoding(String appendOnly) throws IOException {
