@@ -139,10 +139,15 @@ public final class Snapshot {
                 keyspace.locks().unlock(slot);
             }
             between.run();
-            if (Thread.currentThread().isVirtual()) {
-                Thread.yield(); // other virtual threads may have only this carrier
-            }
+            yieldCarrier();
         } while (!atEnd && !cancelled);
+    }
+
+    @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted, and there may be only one carrier
+    private static void yieldCarrier() {
+        if (Thread.currentThread().isVirtual()) {
+            Thread.yield();
+        }
     }
 
     /// Passes the records of a segment that the sink does not have yet, until the sink is full. The slot is locked.
