@@ -41,11 +41,13 @@ final class EntryAdmission {
     /// Separate, so that the commands of clients cannot delay failovers and leases.
     private final EntryRate failovers = new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM);
 
-    /// Held from the check of an entry that adds data until it is applied, so that the next check sees its effect.
+    /// Held from the check of an entry that adds or removes data until it is applied, so that the next check sees its
+    /// effect. After a removal, the state may accept an entry that it would have refused without growing.
     private final ReentrantLock growing = new ReentrantLock(true);
 
     private enum Kind {
         ADDS_DATA,
+        REMOVES_DATA,
         OTHER_CHANGE,
         FAILOVER
     }
@@ -89,7 +91,11 @@ final class EntryAdmission {
         if (!role.isLeaderReady() || !(kind == Kind.FAILOVER ? failovers : changes).tryAdd(chargedBytes)) {
             return askAgain(request);
         }
-        return kind == Kind.ADDS_DATA ? commitWithinLimits(request, commit) : commit.run();
+        return switch (kind) {
+            case ADDS_DATA -> commitInTurn(request, () -> commitWithinLimits(request, commit));
+            case REMOVES_DATA -> commitInTurn(request, commit);
+            case OTHER_CHANGE, FAILOVER -> commit.run();
+        };
     }
 
     /// Parses one entry at a time and does not keep it, because it may be much larger than its bytes.
@@ -99,7 +105,10 @@ final class EntryAdmission {
         if (StateLimits.addsData(entry)) {
             return Kind.ADDS_DATA;
         }
-        boolean isOfClient = entry.hasProposal() || entry.hasUnmonitor() || entry.hasUnlearn();
+        if (entry.getProposal().hasForget() || !entry.getUnmonitor().getName().isEmpty() || entry.hasUnlearn()) {
+            return Kind.REMOVES_DATA;
+        }
+        boolean isOfClient = entry.hasProposal() || entry.hasUnmonitor();
         return isOfClient ? Kind.OTHER_CHANGE : Kind.FAILOVER;
     }
 
@@ -107,7 +116,7 @@ final class EntryAdmission {
         return ControlEntry.parseFrom(request.getMessage().getContent().asReadOnlyByteBuffer());
     }
 
-    private RaftClientReply commitWithinLimits(RaftClientRequest request, Commit commit) throws IOException {
+    private RaftClientReply commitInTurn(RaftClientRequest request, Commit commit) throws IOException {
         try {
             if (!growing.tryLock(LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
                 return askAgain(request);
@@ -117,17 +126,21 @@ final class EntryAdmission {
             throw new InterruptedIOException("this sentinel is shutting down");
         }
         try {
-            var entry = parse(request);
-            var reason = LIMITS.refusal(state.get(), entry);
-            if (reason.isEmpty()) {
-                return commit.run();
-            }
-            return entry.hasProposal()
-                    ? refusal(request, reason.get())
-                    : reply(request, ControlOutcome.newBuilder().setReason(reason.get()));
+            return commit.run();
         } finally {
             growing.unlock();
         }
+    }
+
+    private RaftClientReply commitWithinLimits(RaftClientRequest request, Commit commit) throws IOException {
+        var entry = parse(request);
+        var reason = LIMITS.refusal(state.get(), entry);
+        if (reason.isEmpty()) {
+            return commit.run();
+        }
+        return entry.hasProposal()
+                ? refusal(request, reason.get())
+                : reply(request, ControlOutcome.newBuilder().setReason(reason.get()));
     }
 
     /// Looks like a refusal by the state machine, which every version understands.
