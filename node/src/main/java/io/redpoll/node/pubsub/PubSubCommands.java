@@ -145,10 +145,11 @@ public final class PubSubCommands implements Family {
     /// A message is copied to the heap for subscribers, for other nodes, and for replicas that speak RESP.
     private static void reserveCopies(Call call) {
         long bytes = 3L * Math.min(call.at(2).length(), Channels.MESSAGE_BYTES_MAX);
-        if (bytes > HeapBudget.COMMANDS.bytesMax() || (call.mustRun() && !LoadLimit.heapHasRoom(bytes))) {
+        if (!call.mustRun()) {
+            call.memory().reserveHeap(bytes);
+        } else if (bytes > HeapBudget.COMMANDS.bytesMax() || !LoadLimit.heapHasRoom(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH; // a master's message is dropped, and the replication continues
         }
-        call.memory().reserveHeap(bytes);
     }
 
     final Command spublish = runs("spublish shardchannel:key message", PUBSUB, LOADING, STALE, FAST, MAY_REPLICATE)

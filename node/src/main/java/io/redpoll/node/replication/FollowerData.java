@@ -110,8 +110,8 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         applyAndAppend(offset);
     }
 
-    /// Records that fail are kept, because a newer version may be able to apply them. But not under a memory limit: the
-    /// commands that have not run may be too large, and the node could then not start again.
+    /// Records that fail are kept, because a newer version may be able to apply them. But not under a memory limit, or
+    /// if the heap was short: the commands that have not run may be too large for the next start.
     private void applyAndAppend(long offset) {
         var limit = data.keyspace().loadLimit();
         data.cuts().beginApplying();
@@ -123,7 +123,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         } finally {
             limit.endReplication();
             try {
-                if (mayKeep) {
+                if (mayKeep && !limit.isExceeded()) {
                     data.journal().appendFrames(offset, buffer.address(), buffer.size());
                 }
             } finally {

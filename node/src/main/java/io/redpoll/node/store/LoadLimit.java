@@ -115,7 +115,7 @@ public final class LoadLimit {
 
     /// Whether the replication has room for this many more bytes. If not, it [fails][#isExceeded()].
     boolean tryReplicaRoom(long bytes) {
-        if (isReplicating && MemoryCeiling.LIMIT_BYTES > 0 && (isExceeded || !awaitReplicaRoom(bytes))) {
+        if (isReplicating && (isExceeded || (MemoryCeiling.LIMIT_BYTES > 0 && !awaitReplicaRoom(bytes)))) {
             isExceeded = true;
             return false;
         }
