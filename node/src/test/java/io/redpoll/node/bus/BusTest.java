@@ -231,7 +231,7 @@ class BusTest {
             for (int i = 0; i < count; i++) {
                 publisher.ask("PUBLISH news " + i);
             }
-            Await.until("the messages are charged", () -> HeapBudget.COMMANDS.usedBytes() - before > 200 * count);
+            Await.until("the messages are charged", () -> HeapBudget.COMMANDS.usedBytes() - before > 200L * count);
         } finally {
             busy.complete(null);
         }
