@@ -132,7 +132,7 @@ public final class Main {
 
     private static void limitMemory(Config config, Slab slab, BooleanSupplier acceptsAllData) {
         Consumer<Long> limit = maxmemoryBytes ->
-                MemoryCeiling.PROCESS.limitTo(new DerivedMemoryLimit(maxmemoryBytes, slab::used, acceptsAllData));
+                MemoryCeiling.PROCESS.limitTo(new DerivedMemoryLimit(maxmemoryBytes, slab::reserved, acceptsAllData));
         limit.accept(config.follow(KeyspaceDirectives::maxmemoryBytes, limit::accept));
     }
 

@@ -140,7 +140,7 @@ public final class Defragmenter implements AutoCloseable {
     private synchronized void compactAfterReplay(Keyspace loaded) {
         replayWasteLeftBytes = Math.min(replayWasteLeftBytes, wasteBytes());
         if (hasNewWaste(replayWasteLeftBytes)) {
-            round(loaded);
+            round(loaded, true);
             replayWasteLeftBytes = wasteBytes();
         }
     }
@@ -202,11 +202,12 @@ public final class Defragmenter implements AutoCloseable {
 
     /// Empties some regions; returns whether that freed enough memory.
     boolean round() {
-        return round(keyspace);
+        return round(keyspace, false);
     }
 
-    private synchronized boolean round(Keyspace walked) {
-        boolean isUrgent = isUrgent();
+    /// @param isForReplay whether a replay waits for it, so that it runs without pauses, whatever is configured
+    private synchronized boolean round(Keyspace walked, boolean isForReplay) {
+        boolean isUrgent = isForReplay || isUrgent();
         if (isUrgent) {
             slab.discardEmptyRegions();
             NativeHeap.trim();
@@ -221,7 +222,7 @@ public final class Defragmenter implements AutoCloseable {
             if (evacuation != null) {
                 long began = System.nanoTime();
                 resumedNs = began;
-                var walk = access.defragWalk(freed, evacuation, () -> rest(began));
+                var walk = access.defragWalk(freed, evacuation, isForReplay ? () -> {} : () -> rest(began));
                 try {
                     walk.run(() -> closed || !(config.defrag().active() || isUrgent));
                 } finally {
