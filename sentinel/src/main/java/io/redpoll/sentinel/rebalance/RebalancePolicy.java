@@ -44,7 +44,7 @@ final class RebalancePolicy {
     /// The last move of each slot.
     private final Map<Integer, Move> moves = new HashMap<>();
 
-    /// Ids of shards that have had slots.
+    /// Ids of the present shards that have had slots.
     private final Set<String> used = new HashSet<>();
 
     /// Ids of the shards that had no slots at the last check.
@@ -67,6 +67,7 @@ final class RebalancePolicy {
                 }
             });
         }
+        used.retainAll(shards.stream().map(ShardEntry::getId).collect(Collectors.toSet()));
         var candidates = shards.stream().filter(this::mayHaveSlots).toList();
         empty = shards.stream()
                 .filter(shard -> shard.getSlotsCount() == 0)
