@@ -269,7 +269,11 @@ public final class ShardSupervisors {
             if (reason.isEmpty() && !handOver.loss().isEmpty()) {
                 events.note(name + ": forced failover: " + handOver.loss());
             }
-            var master = group.state().shard(name).orElseThrow().master().getId();
+            var after = group.state().shard(name);
+            if (after.isEmpty()) {
+                return refused("the master was removed meanwhile");
+            }
+            var master = after.get().master().getId();
             return HandOverReply.newBuilder()
                     .setDone(reason.isEmpty())
                     .setReason(reason)
