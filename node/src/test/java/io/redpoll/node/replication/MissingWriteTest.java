@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Nodes whose data lacks a write of the journal, because they could not apply it.
 @Tag("slow")
 class MissingWriteTest {
-    private static final String[] AOF = {"--appendonly", "yes", "--appendfsync", "no"};
 
     @TempDir
     Path directory;
