@@ -89,10 +89,11 @@ public final class Journal implements AutoCloseable {
     @GuardedBy("lock")
     private final ArrayDeque<Chunk> spares = new ArrayDeque<>();
 
-    /// Where the last chunk begins, and since when [#trim(long)] has seen it there.
+    /// The start position of the last chunk at the previous [#trim(long)].
     @GuardedBy("lock")
     private long seenBase;
 
+    /// The time at which that position last changed.
     @GuardedBy("lock")
     private long seenSinceNs;
 
