@@ -303,9 +303,6 @@ public final class Channels {
 
     private void endShardChannel(Subscriber subscriber, Name name) {
         var session = subscriber.session();
-        if (!subscriber.to(Kind.SHARD_CHANNEL).contains(name)) {
-            return;
-        }
         unsubscribe(session, Kind.SHARD_CHANNEL, name);
         var message = new RespWriter(ByteBufAllocator.DEFAULT);
         message.protocol(session.reply().protocol());
