@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Outside a cluster, a node closes its clients' connections when the sentinels change its role, because many clients
@@ -21,7 +21,9 @@ class ClientDisconnectionTest {
     @TempDir
     Path directory;
 
-    private final TestNodes nodes = new TestNodes();
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
+
     private TestNode master;
     private TestNode replica;
 
@@ -35,14 +37,9 @@ class ClientDisconnectionTest {
     }
 
     private TestNode start(String name) {
-        var node = nodes.start(directory.resolve(name), Ports.take());
+        var node = nodes.start(name, Ports.take());
         node.hasSentinels = true;
         return node;
-    }
-
-    @AfterEach
-    void stopAll() {
-        nodes.close();
     }
 
     private void promoteReplica() {

@@ -23,8 +23,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// FAILOVER without a cluster and sentinels.
@@ -32,15 +32,11 @@ class FailoverTest {
     @TempDir
     Path directory;
 
-    private final TestNodes nodes = new TestNodes();
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
 
     private TestNode start(String name) {
-        return nodes.start(directory.resolve(name), Ports.take());
-    }
-
-    @AfterEach
-    void stopAll() {
-        nodes.close();
+        return nodes.start(name, Ports.take());
     }
 
     @Test

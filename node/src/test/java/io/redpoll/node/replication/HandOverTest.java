@@ -9,9 +9,9 @@ import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// What clients see while a shard gets another leader, for each order in which its nodes can be notified. The test
@@ -23,7 +23,8 @@ class HandOverTest {
     @TempDir
     Path directory;
 
-    private final TestNodes nodes = new TestNodes();
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
 
     /// The shard's nodes: the leader of epoch 1, and the one that will lead in epoch 2.
     private record Pair(TestNode old, TestNode next) {
@@ -87,12 +88,7 @@ class HandOverTest {
     }
 
     private TestNode start(String name, String... words) {
-        return nodes.start(directory.resolve(name), Ports.take(), words);
-    }
-
-    @AfterEach
-    void stopAll() {
-        nodes.close();
+        return nodes.start(name, Ports.take(), words);
     }
 
     @Test

@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -20,7 +20,9 @@ class MasterDataLossTest {
     @TempDir
     Path directory;
 
-    private final TestNodes nodes = new TestNodes();
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
+
     private final int masterPort = Ports.take();
 
     private enum Restart {
@@ -29,18 +31,13 @@ class MasterDataLossTest {
         FROM_OLDER_FILE
     }
 
-    @AfterEach
-    void stopAll() {
-        nodes.close();
-    }
-
     private TestNode startReplica(String... directives) {
-        return nodes.start(directory.resolve("replica"), Ports.take(), directives);
+        return nodes.start("replica", Ports.take(), directives);
     }
 
     /// Gives the replica the price 10, and returns the restarted master, which has the price 20.
     private TestNode loseData(TestNode replica, Restart restart) {
-        var master = nodes.start(directory.resolve("master"), masterPort);
+        var master = nodes.start("master", masterPort);
         replica.replicaOf(master);
         master.call("SET price 5");
         if (restart == Restart.FROM_OLDER_FILE) {
@@ -51,7 +48,7 @@ class MasterDataLossTest {
         TestNode.await(
                 "the first sync to end", () -> !replica.follower().leader().mayReplace());
         nodes.stop(master);
-        var again = nodes.start(directory.resolve(restart == Restart.IN_NEW_DIRECTORY ? "new" : "master"), masterPort);
+        var again = nodes.start(restart == Restart.IN_NEW_DIRECTORY ? "new" : "master", masterPort);
         again.call("SET price 20");
         return again;
     }
@@ -76,7 +73,7 @@ class MasterDataLossTest {
             assertTrue(log.text().contains("Saved the 2 keys of this replica in " + file), log.text());
             var restored = Files.createDirectory(directory.resolve("restored"));
             Files.copy(file, restored.resolve("dump.rdb"));
-            assertEquals("[10, 1]", nodes.start(restored, Ports.take()).call("MGET price lost"));
+            assertEquals("[10, 1]", nodes.start("restored", Ports.take()).call("MGET price lost"));
         }
     }
 

@@ -7,9 +7,9 @@ import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Nodes whose data lacks a write of the journal, because they could not apply it.
@@ -19,24 +19,17 @@ class MissingWriteTest {
     @TempDir
     Path directory;
 
-    private final TestNodes nodes = new TestNodes();
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
+
     private final int portA = Ports.take();
     private final int portB = Ports.take();
     private final int portC = Ports.take();
 
-    private TestNode start(String name, int port, String... words) {
-        return nodes.start(directory.resolve(name), port, words);
-    }
-
-    @AfterEach
-    void stopAll() {
-        nodes.close();
-    }
-
     @Test
     void aReplicaThatCannotApplyAWriteMayNotLead() {
-        var a = start("a", portA);
-        var b = start("b", portB, "--databases", "4");
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB, "--databases", "4");
         b.replicaOf(a);
         a.call("SELECT 9");
         a.call("SET k 1");
@@ -47,7 +40,7 @@ class MissingWriteTest {
     void aReplicaThatCouldNotApplyAWriteTakesAllDataOfItsNextMaster() throws Exception {
         try (var first = new FakeLeader();
                 var second = new FakeLeader()) {
-            var a = start("a", portA);
+            var a = nodes.start("a", portA);
             a.call("REPLICAOF 127.0.0.1 " + first.port);
             var stream = first.next();
             stream.welcome();
@@ -63,9 +56,9 @@ class MissingWriteTest {
 
     @Test
     void aRestartDoesNotHideThatAWriteCouldNotBeApplied() {
-        var a = start("a", portA);
-        var withRdb = start("b", portB, "--databases", "4");
-        var withAof = start("c", portC, "--databases", "4", "--appendonly", "yes");
+        var a = nodes.start("a", portA);
+        var withRdb = nodes.start("b", portB, "--databases", "4");
+        var withAof = nodes.start("c", portC, "--databases", "4", "--appendonly", "yes");
         withRdb.replicaOf(a);
         withAof.replicaOf(a);
         a.call("SELECT 9");
@@ -78,7 +71,7 @@ class MissingWriteTest {
         TestNode.await("the rewrite to end", () -> !withAof.rewriter.isRunning());
         nodes.stop(withRdb);
         nodes.stop(withAof);
-        for (var again : List.of(start("b", portB), start("c", portC, "--appendonly", "yes"))) {
+        for (var again : List.of(nodes.start("b", portB), nodes.start("c", portC, "--appendonly", "yes"))) {
             again.replicaOf(a);
             again.call("SELECT 9");
             assertEquals("1", again.call("GET k"));
@@ -89,7 +82,7 @@ class MissingWriteTest {
     void aReplicaWhoseFileHasAWriteThatFailsTakesAllDataOfItsMaster() throws Exception {
         try (var first = new FakeLeader();
                 var second = new FakeLeader()) {
-            var a = start("a", portA, "--appendonly", "yes");
+            var a = nodes.start("a", portA, "--appendonly", "yes");
             a.call("REPLICAOF 127.0.0.1 " + first.port);
             var stream = first.next();
             stream.welcome();
@@ -100,7 +93,7 @@ class MissingWriteTest {
             TestNode.await("the replica to notice", () -> !a.status().getCaughtUp());
 
             nodes.stop(a);
-            var again = start("a", portA, "--appendonly", "yes");
+            var again = nodes.start("a", portA, "--appendonly", "yes");
             assertFalse(again.status().getCaughtUp());
             again.call("REPLICAOF 127.0.0.1 " + second.port);
             assertEquals(0, second.next().hello().getHistoryCount());
@@ -109,9 +102,9 @@ class MissingWriteTest {
 
     @Test
     void replicasOfAMasterThatLacksAWriteLoseIt() {
-        var a = start("a", portA);
-        var b = start("b", portB, "--databases", "4", "--appendonly", "yes");
-        var c = start("c", portC);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB, "--databases", "4", "--appendonly", "yes");
+        var c = nodes.start("c", portC);
         b.replicaOf(a);
         c.replicaOf(a);
         a.call("SELECT 9");
@@ -127,16 +120,16 @@ class MissingWriteTest {
 
         TestNode.await("the write to leave the file", () -> b.rewriter.count() > rewrites);
         nodes.stop(b);
-        var again = start("b", portB, "--appendonly", "yes");
+        var again = nodes.start("b", portB, "--appendonly", "yes");
         again.call("SELECT 9");
         assertEquals("nil", again.call("GET k"));
     }
 
     @Test
     void replicasThatFollowedItBeforeLoseItToo() throws IOException {
-        var a = start("a", portA);
-        var b = start("b", portB, "--databases", "4");
-        var c = start("c", portC);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB, "--databases", "4");
+        var c = nodes.start("c", portC);
         b.replicaOf(a);
         c.replicaOf(b);
         try (var redis = new RespFollower(portB)) {

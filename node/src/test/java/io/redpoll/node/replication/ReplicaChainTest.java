@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A replica that follows another replica: `bottom` follows `middle`, which follows `top`.
@@ -20,7 +20,9 @@ class ReplicaChainTest {
     @TempDir
     Path directory;
 
-    private final TestNodes nodes = new TestNodes();
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
+
     private final int topPort = Ports.take();
     private final int middlePort = Ports.take();
     private final int bottomPort = Ports.take();
@@ -28,23 +30,14 @@ class ReplicaChainTest {
     private TestNode middle;
     private TestNode bottom;
 
-    private TestNode start(String name, int port, String... words) {
-        return nodes.start(directory.resolve(name), port, words);
-    }
-
     @BeforeEach
     void startChain() {
-        top = start("top", topPort, AOF);
-        middle = start("middle", middlePort, "--repl-timeout", "1");
-        bottom = start("bottom", bottomPort, "--repl-timeout", "1");
+        top = nodes.start("top", topPort, AOF);
+        middle = nodes.start("middle", middlePort, "--repl-timeout", "1");
+        bottom = nodes.start("bottom", bottomPort, "--repl-timeout", "1");
         top.call("SET first 1");
         middle.replicaOf(top);
         bottom.replicaOf(middle);
-    }
-
-    @AfterEach
-    void stopAll() {
-        nodes.close();
     }
 
     private static void awaitLink(TestNode replica, boolean isUp) {
@@ -95,7 +88,7 @@ class ReplicaChainTest {
         awaitLink(middle, false);
         awaitLink(bottom, false);
         assertEquals("1", bottom.call("GET first"));
-        var again = start("top", topPort, AOF);
+        var again = nodes.start("top", topPort, AOF);
         again.call("SET first 2");
         middle.awaitSync(again);
         bottom.awaitSync(middle);
@@ -108,7 +101,7 @@ class ReplicaChainTest {
         nodes.stop(middle);
         awaitLink(bottom, false);
         top.call("SET first 2");
-        var again = start("middle", middlePort);
+        var again = nodes.start("middle", middlePort);
         again.awaitSync(top);
         bottom.awaitSync(again);
         assertEquals("2", bottom.call("GET first"));
@@ -116,7 +109,7 @@ class ReplicaChainTest {
 
     @Test
     void theChainTakesTheDataThatTheMiddleIsToldToTake() {
-        var other = start("other", Ports.take());
+        var other = nodes.start("other", Ports.take());
         other.call("SET other 1");
         middle.replicaOf(other);
         bottom.awaitSync(middle);
@@ -142,8 +135,9 @@ class ReplicaChainTest {
     @Test
     void ifSentinelsWatchAReplicaThoseThatCouldBeElectedFollowItsMaster() {
         middle.hasSentinels = true;
-        var electable = start("electable", Ports.take(), "--replicaof", "127.0.0.1 " + middlePort);
-        var backup = start("backup", Ports.take(), "--replicaof", "127.0.0.1 " + middlePort, "--replica-priority", "0");
+        var electable = nodes.start("electable", Ports.take(), "--replicaof", "127.0.0.1 " + middlePort);
+        var backup = nodes.start(
+                "backup", Ports.take(), "--replicaof", "127.0.0.1 " + middlePort, "--replica-priority", "0");
         electable.awaitSync(top);
         backup.awaitSync(middle);
         assertEquals("[1]", electable.call("MGET first"));

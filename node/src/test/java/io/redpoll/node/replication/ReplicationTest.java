@@ -22,9 +22,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Several nodes in one process, connected over loopback.
@@ -35,24 +35,17 @@ class ReplicationTest {
     @TempDir
     Path directory;
 
-    private final TestNodes nodes = new TestNodes();
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
+
     private final int portA = Ports.take();
     private final int portB = Ports.take();
     private final int portC = Ports.take();
 
-    private TestNode start(String name, int port, String... words) {
-        return nodes.start(directory.resolve(name), port, words);
-    }
-
-    @AfterEach
-    void stopAll() {
-        nodes.close();
-    }
-
     @Test
     void aReplicaGetsEverythingAndThenEachWrite() {
-        var a = start("a", portA);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB);
         a.call("SET before 1");
         a.call("SET expiring 1 PX 100000");
         b.call("SET own 1");
@@ -71,9 +64,9 @@ class ReplicationTest {
 
     @Test
     void twoReplicasAreFedAtOnce() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB, AOF);
-        var c = start("c", portC);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB, AOF);
+        var c = nodes.start("c", portC);
         b.replicaOf(a);
         c.replicaOf(a);
         for (int i = 0; i < 1000; i++) {
@@ -88,8 +81,8 @@ class ReplicationTest {
 
     @Test
     void expiryReachesReplicasAsDeletion() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB);
         b.replicaOf(a);
         a.call("SET short 1 PX 50");
         TestNode.await("the key to go", () -> a.keyspace.size(0) == 0);
@@ -99,8 +92,8 @@ class ReplicationTest {
 
     @Test
     void fieldsHaveTheirTimeOnReplicasAndGoWhenTheLeaderSaysSo() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB);
         a.call("HSETEX before PXAT 4102444800123 FIELDS 2 x 1 y 2");
         a.call("HSET before z 3");
         b.replicaOf(a);
@@ -120,15 +113,15 @@ class ReplicationTest {
 
     @Test
     void aReplicaThatComesAgainGetsOnlyWhatItMissed() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB, AOF);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB, AOF);
         a.call("SET k 1");
         b.replicaOf(a);
         TestNode.await("the new base", () -> b.journal.file().durable() > 0);
         nodes.stop(b);
         a.call("SET k 2");
         long full = a.member.feeds().fullSyncs();
-        var again = start("b", portB, AOF);
+        var again = nodes.start("b", portB, AOF);
         again.awaitSync(a);
         assertEquals("2", again.call("GET k"));
         assertEquals(full, a.member.feeds().fullSyncs());
@@ -137,14 +130,14 @@ class ReplicationTest {
 
     @Test
     void aLeaderRestartedOnItsFileGoesOnWithItsFollowers() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB);
         b.replicaOf(a);
         a.call("SET k 1");
         b.awaitSync(a);
         long end = a.journal.end();
         nodes.stop(a);
-        var again = start("a", portA, AOF);
+        var again = nodes.start("a", portA, AOF);
         assertTrue(again.journal.end() > end, "the position is kept");
         assertEquals(1, again.status().getPosition().getEpoch());
         b.awaitSync(again);
@@ -156,8 +149,8 @@ class ReplicationTest {
 
     @Test
     void aCoordinatorMovesTheLeadership() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB, AOF);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB, AOF);
         b.replicaOf(a);
         a.call("SET k 1");
         b.awaitSync(a);
@@ -176,7 +169,7 @@ class ReplicationTest {
         assertEquals("2", a.call("GET k"));
         assertEquals(0, b.member.feeds().fullSyncs());
         nodes.stop(a);
-        var again = start("a", portA, AOF);
+        var again = nodes.start("a", portA, AOF);
         again.awaitSync(b);
         assertEquals(Role.FOLLOWER, again.status().getRole());
         assertFalse(again.status().getMissedLeader());
@@ -188,11 +181,11 @@ class ReplicationTest {
     /// Between the promise and Lead, the node is killed, and restarts with less data than it had.
     @Test
     void aNodeThatRestartsAfterItsPromiseDoesNotLead() {
-        var before = start("a", portA, AOF);
+        var before = nodes.start("a", portA, AOF);
         before.call("SET k 1");
         var promise = before.promise(2, "S");
         nodes.stop(before);
-        var after = start("a", portA, AOF);
+        var after = nodes.start("a", portA, AOF);
         assertTrue(after.status().getMissedLeader());
         assertFalse(after.lead(2, "S", promise).getLeading());
         assertTrue(after.lead(2, "S", promise).getReason().contains("has restarted"));
@@ -210,7 +203,7 @@ class ReplicationTest {
 
     @Test
     void aLeaderThatHearsOfANewerEpochStepsDown() throws Exception {
-        var a = start("a", portA, AOF);
+        var a = nodes.start("a", portA, AOF);
         var answers = new CompletableFuture<LeaderMessage>();
         var channel = PeerChannels.anonymous().to("127.0.0.1", portA).build();
         var up = ReplicationGrpc.newStub(channel).stream(new StreamObserver<>() {
@@ -240,8 +233,8 @@ class ReplicationTest {
 
     @Test
     void anElectionThatCameToNothingIsRepeated() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB, AOF);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB, AOF);
         b.replicaOf(a);
         b.awaitSync(a);
         assertTrue(b.promise(2, "S").getGranted());
@@ -256,21 +249,21 @@ class ReplicationTest {
 
     @Test
     void aReplacedLeaderCutsWhatItsSuccessorNeverHad() throws IOException {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB, AOF);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB, AOF);
         a.call("SET k 1");
         b.replicaOf(a);
         TestNode.await("the new base", () -> b.journal.file().durable() > 0);
         nodes.stop(b);
         a.call("SET k lost");
         nodes.stop(a);
-        var successor = start("b", portB, AOF);
+        var successor = nodes.start("b", portB, AOF);
         assertEquals(Role.FOLLOWER, successor.status().getRole());
         assertTrue(successor.promise(2, "S").getGranted());
         assertTrue(successor.lead(2, "S").getLeading());
         successor.call("SET other 2");
 
-        var old = start("a", portA, AOF);
+        var old = nodes.start("a", portA, AOF);
         assertEquals("lost", old.call("GET k"));
         assertTrue(old.follow(2, successor).getFollowing());
         old.awaitSync(successor);
@@ -286,15 +279,15 @@ class ReplicationTest {
             assertEquals(old.recovery.undoneFile(), old.status().getUndoneFile());
         }
         nodes.stop(old);
-        var again = start("a", portA, AOF);
+        var again = nodes.start("a", portA, AOF);
         again.awaitSync(successor);
         assertEquals("1", again.call("GET k"));
     }
 
     @Test
     void aHalfReceivedSnapshotChangesNothing() {
-        var a = start("a", portA);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB);
         b.call("SET own 1");
         var value = "v".repeat(1000);
         for (int i = 0; i < 30_000; i++) {
@@ -312,7 +305,7 @@ class ReplicationTest {
         if (midway && b.status().getKeys() == 1) {
             assertEquals("1", b.call("GET own"));
         }
-        var again = start("a", portA);
+        var again = nodes.start("a", portA);
         again.call("SET k 2");
         b.awaitSync(again);
         assertEquals("2", b.call("GET k"));
@@ -320,8 +313,8 @@ class ReplicationTest {
 
     @Test
     void waitCountsReplicasThatHaveTheWrite() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB, AOF);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB, AOF);
         assertEquals("0", a.call("WAIT 0 10"));
         b.replicaOf(a);
         assertEquals("OK", a.call("SET k 1"));
@@ -333,8 +326,8 @@ class ReplicationTest {
 
     @Test
     void waitaofCountsDisks() {
-        var a = start("a", portA, "--appendonly", "yes", "--appendfsync", "always");
-        var b = start("b", portB, "--appendonly", "yes", "--appendfsync", "always");
+        var a = nodes.start("a", portA, "--appendonly", "yes", "--appendfsync", "always");
+        var b = nodes.start("b", portB, "--appendonly", "yes", "--appendfsync", "always");
         b.replicaOf(a);
         TestNode.await("the new base", () -> b.journal.file().durable() > 0);
         assertEquals("OK", a.call("SET k 1"));
@@ -344,7 +337,7 @@ class ReplicationTest {
 
     @Test
     void writesWaitWhileTheLeaderIsPaused() {
-        var a = start("a", portA, AOF);
+        var a = nodes.start("a", portA, AOF);
         var paused = a.shard.pause(
                 PauseRequest.newBuilder().setEpoch(1).setMilliseconds(300).build());
         assertTrue(paused.getPaused());
@@ -356,34 +349,34 @@ class ReplicationTest {
 
     @Test
     void aReplicaCanBePromotedByHandAndStaysMaster() {
-        var a = start("a", portA, AOF);
-        var b = start("b", portB, "--replicaof", "127.0.0.1", "" + portA);
+        var a = nodes.start("a", portA, AOF);
+        var b = nodes.start("b", portB, "--replicaof", "127.0.0.1", "" + portA);
         b.awaitSync(a);
         a.call("SET k 1");
         b.awaitSync(a);
         assertEquals("OK", b.call("REPLICAOF NO ONE"));
         assertEquals("OK", b.call("SET k 2"));
         nodes.stop(b);
-        var again = start("b", portB, "--replicaof", "127.0.0.1", "" + portA);
+        var again = nodes.start("b", portB, "--replicaof", "127.0.0.1", "" + portA);
         assertEquals(Role.LEADER, again.status().getRole());
     }
 
     @Test
     void aFormerMasterMayNotLeadBeforeItHasTheNewMastersData() {
-        var a = start("a", portA, AOF);
+        var a = nodes.start("a", portA, AOF);
         assertTrue(a.status().getCaughtUp());
         a.call("REPLICAOF 127.0.0.1 " + portB);
         assertFalse(a.status().getCaughtUp());
-        var b = start("b", portB);
+        var b = nodes.start("b", portB);
         a.awaitSync(b);
         assertTrue(a.status().getCaughtUp());
     }
 
     @Test
     void fewReplicasRefuseWrites() {
-        var a = start("a", portA, "--min-replicas-to-write", "1");
+        var a = nodes.start("a", portA, "--min-replicas-to-write", "1");
         TestNode.await("the refusal", () -> a.call("SET k 1").startsWith("NOREPLICAS"));
-        var b = start("b", portB);
+        var b = nodes.start("b", portB);
         b.replicaOf(a);
         TestNode.await("the write", () -> a.call("SET k 1").equals("OK"));
     }
@@ -392,8 +385,8 @@ class ReplicationTest {
     @Test
     @Tag("slow")
     void replicaAcknowledgesWhileItGetsOnlyPublishedMessages() {
-        var a = start("a", portA);
-        start("b", portB).replicaOf(a);
+        var a = nodes.start("a", portA);
+        nodes.start("b", portB).replicaOf(a);
         var feed = a.member.feeds().nodes().getFirst();
         long afterSyncNs = feed.heardAtNs() + TimeUnit.MILLISECONDS.toNanos(900);
         Await.until("a later acknowledgement", Duration.ofSeconds(10), () -> {
@@ -404,21 +397,21 @@ class ReplicationTest {
 
     @Test
     void aClusterNodeLeadsOnlyWhenToldTo() {
-        var a = start("a", portA, "--cluster-enabled", "yes");
+        var a = nodes.start("a", portA, "--cluster-enabled", "yes");
         assertEquals(Role.FOLLOWER, a.status().getRole());
         assertFalse(a.status().getCaughtUp());
         assertTrue(a.promise(1, "S").getGranted());
         assertTrue(a.lead(1, "S").getLeading());
         nodes.stop(a);
-        var again = start("a", portA, "--cluster-enabled", "yes");
+        var again = nodes.start("a", portA, "--cluster-enabled", "yes");
         assertEquals(Role.FOLLOWER, again.status().getRole());
         assertEquals(1, again.status().getPromisedEpoch());
     }
 
     @Test
     void blockedEventLoopDelaysNeitherHeartbeatsNorReplication() {
-        var a = start("a", portA);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB);
         b.replicaOf(a);
         var isBlocked = new CompletableFuture<Boolean>();
         var mayContinue = new CompletableFuture<Boolean>();

@@ -9,9 +9,9 @@ import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Masters that restart with less data than their replicas have.
@@ -22,29 +22,22 @@ class RestartFromOldFilesTest {
     @TempDir
     Path directory;
 
-    private final TestNodes nodes = new TestNodes();
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
+
     private final int portA = Ports.take();
     private final int portB = Ports.take();
 
-    private TestNode start(String name, int port, String... words) {
-        return nodes.start(directory.resolve(name), port, words);
-    }
-
-    @AfterEach
-    void stopAll() {
-        nodes.close();
-    }
-
     @Test
     void aLeaderThatLostItsDataDoesNotWipeItsFollowerIfSentinelsWatch() {
-        var a = start("a", portA);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB);
         b.hasSentinels = true;
         a.call("SET k 1");
         b.replicaOf(a);
         b.awaitSync(a);
         nodes.stop(a);
-        var empty = start("a", portA);
+        var empty = nodes.start("a", portA);
         TestNode.await("two offers", () -> empty.member.feeds().fullSyncs() >= 2);
         assertEquals("1", b.call("GET k"));
         assertFalse(b.status().getLinkUp());
@@ -63,13 +56,13 @@ class RestartFromOldFilesTest {
 
     @Test
     void anEmptyLeaderOfANewerEpochDoesNotWipeItsFollower() {
-        var a = start("a", portA);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB);
         b.hasSentinels = true;
         a.call("SET k 1");
         b.replicaOf(a);
         nodes.stop(a);
-        var empty = start("a", portA);
+        var empty = nodes.start("a", portA);
         assertTrue(empty.promise(5, "S").getGranted());
         assertTrue(empty.lead(5, "S").getLeading());
         long offers = empty.member.feeds().fullSyncs();
@@ -81,22 +74,22 @@ class RestartFromOldFilesTest {
 
     @Test
     void nodesWithoutAppendOnlyFilesContinueFromTheirSnapshots() {
-        var a = start("a", portA);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB);
         b.replicaOf(a);
         a.call("SET k 1");
         b.awaitSync(a);
         b.call("SAVE");
         nodes.stop(b);
         a.call("SET k 2");
-        var replica = start("b", portB);
+        var replica = nodes.start("b", portB);
         replica.awaitSync(a);
         assertEquals("2", replica.call("GET k"));
         assertEquals(1, a.member.feeds().partialSyncs());
 
         a.call("SAVE");
         nodes.stop(a);
-        var again = start("a", portA);
+        var again = nodes.start("a", portA);
         again.call("SET more 3");
         replica.awaitSync(again);
         assertEquals("[2, 3]", replica.call("MGET k more"));
@@ -105,8 +98,8 @@ class RestartFromOldFilesTest {
 
     @Test
     void aMasterRestartedFromAnOldSnapshotTakesNothingFromItsReplicaIfSentinelsWatch() {
-        var a = start("a", portA);
-        var b = start("b", portB);
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB);
         b.hasSentinels = true;
         b.replicaOf(a);
         a.call("SET k 1");
@@ -115,7 +108,7 @@ class RestartFromOldFilesTest {
         a.call("SET k 2");
         b.awaitSync(a);
         nodes.stop(a);
-        var old = start("a", portA);
+        var old = nodes.start("a", portA);
         assertEquals("1", old.call("GET k"));
         do {
             old.call("SET new 3");
@@ -130,7 +123,7 @@ class RestartFromOldFilesTest {
     /// append-only file was rewritten.
     @Test
     void aNodeWithAnOlderFileThanItLedWithWaitsForAnElection() throws IOException {
-        var a = start("a", portA, AOF);
+        var a = nodes.start("a", portA, AOF);
         var b = replicaWithOldFileSaved(a);
         assertTrue(a.promise(2, "S").getGranted());
         assertTrue(b.promise(2, "S").getGranted());
@@ -153,7 +146,7 @@ class RestartFromOldFilesTest {
 
     @Test
     void aMasterRestartedFromAnOldAppendOnlyFileTakesNothingFromOthers() throws IOException {
-        var a = start("a", portA, AOF);
+        var a = nodes.start("a", portA, AOF);
         var b = replicaWithOldFileSaved(a);
         b.call("REPLICAOF NO ONE");
         var old = restartWithOldFile(b);
@@ -169,9 +162,9 @@ class RestartFromOldFilesTest {
     /// As if it was killed before the first rewrite after a full resynchronization.
     @Test
     void aMasterStartsFromAnOldFileWithAHigherEpoch() throws IOException {
-        var master = start("a", portA);
+        var master = nodes.start("a", portA);
         saveFileAfterFailovers();
-        var moved = start("b", portB, AOF);
+        var moved = nodes.start("b", portB, AOF);
         moved.replicaOf(master);
         moved.awaitSync(master);
         moved.call("REPLICAOF NO ONE");
@@ -189,15 +182,15 @@ class RestartFromOldFilesTest {
                 directory.resolve("old"),
                 Files.createDirectory(directory.resolve("a")).resolve("appendonlydir"));
 
-        var restored = start("a", portA, AOF);
+        var restored = nodes.start("a", portA, AOF);
 
         assertEquals("OK", restored.call("SET other new"));
         nodes.stop(restored);
-        assertEquals("[old, new]", start("a", portA, AOF).call("MGET k other"));
+        assertEquals("[old, new]", nodes.start("a", portA, AOF).call("MGET k other"));
     }
 
     private void saveFileAfterFailovers() throws IOException {
-        var node = start("b", portB, AOF);
+        var node = nodes.start("b", portB, AOF);
         for (int i = 0; i < 3; i++) {
             node.call("REPLICAOF 127.0.0.1 " + Ports.take());
             node.call("REPLICAOF NO ONE");
@@ -209,14 +202,14 @@ class RestartFromOldFilesTest {
 
     /// A replica whose data is newer than the saved copy of its append-only file.
     private TestNode replicaWithOldFileSaved(TestNode master) throws IOException {
-        var before = start("b", portB, AOF);
+        var before = nodes.start("b", portB, AOF);
         master.call("SET k 1");
         before.replicaOf(master);
         TestNode.await("the new base", () -> before.journal.file().durable() > 0);
         nodes.stop(before);
         saveFile("b");
         master.call("SET k 2");
-        var replica = start("b", portB, AOF);
+        var replica = nodes.start("b", portB, AOF);
         replica.awaitSync(master);
         return replica;
     }
@@ -224,7 +217,7 @@ class RestartFromOldFilesTest {
     private TestNode restartWithOldFile(TestNode replica) throws IOException {
         nodes.stop(replica);
         restoreFile("b");
-        return start("b", portB, AOF);
+        return nodes.start("b", portB, AOF);
     }
 
     private void saveFile(String node) throws IOException {
@@ -245,25 +238,25 @@ class RestartFromOldFilesTest {
     @Test
     void aMasterThatAcknowledgesFromMemoryTakesNothingFromItsReplicaAfterARestart() throws IOException {
         String[] words = {"--appendonly", "yes", "--replication-mode", "strict", "--strict-durability", "memory"};
-        var a = start("a", portA, words);
-        var b = start("b", portB, words);
+        var a = nodes.start("a", portA, words);
+        var b = nodes.start("b", portB, words);
         b.replicaOf(a);
         awaitStrict(a);
         assertEquals("OK", a.call("SET k 1"));
         nodes.stop(a);
         saveFile("a");
-        a = start("a", portA, words);
+        a = nodes.start("a", portA, words);
         b.awaitSync(a);
         awaitStrict(a);
         assertEquals("OK", a.call("SET k 2"));
         nodes.stop(a);
         restoreFile("a");
-        var old = start("a", portA, words);
+        var old = nodes.start("a", portA, words);
         TestNode.await("two offers", () -> old.member.feeds().partialSyncs() >= 2);
         assertTrue(b.call("GET k").startsWith("MASTERDOWN"));
         nodes.stop(old);
         nodes.stop(b);
-        assertEquals("2", start("b", portB, words).call("GET k"));
+        assertEquals("2", nodes.start("b", portB, words).call("GET k"));
     }
 
     /// Waits until the master has enough replicas to accept writes.

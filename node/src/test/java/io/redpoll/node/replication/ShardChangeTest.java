@@ -11,9 +11,9 @@ import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A node that led a shard without data becomes a replica in another shard, as after CLUSTER MEET and REPLICATE. The
@@ -27,15 +27,12 @@ class ShardChangeTest {
     Path directory;
 
     private final int port = Ports.take();
-    private final TestNodes nodes = new TestNodes();
 
-    @AfterEach
-    void stopAll() {
-        nodes.close();
-    }
+    @RegisterExtension
+    final TestNodes nodes = new TestNodes(() -> directory);
 
     private TestNode start(String name, int at) {
-        return nodes.start(directory.resolve(name), at, "--cluster-enabled", "yes", "--appendonly", "yes");
+        return nodes.start(name, at, "--cluster-enabled", "yes", "--appendonly", "yes");
     }
 
     private static ShardEntry.Builder shard(String id, long epoch, TestNode master) {
