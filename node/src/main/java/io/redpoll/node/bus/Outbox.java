@@ -20,9 +20,6 @@ public final class Outbox {
     /// gRPC copies a message for each receiver. From this size, the copy needs room under the ceiling.
     private static final int LARGE_BYTES = 64 << 10;
 
-    /// How far above the ceiling the copies of smaller messages may go, so that a full node still publishes.
-    private static final long EXCESS_BYTES_MAX = 8 << 20;
-
     private static final long WARNING_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
 
     private static volatile long warnedAtNs = System.nanoTime() - WARNING_INTERVAL_NS;
@@ -66,7 +63,7 @@ public final class Outbox {
             long size = size(next);
             bytes.addAndGet(-size);
             all.remove(next);
-            if (MemoryCeiling.PROCESS.hasRoom(size < LARGE_BYTES ? -EXCESS_BYTES_MAX : size)) {
+            if (size < LARGE_BYTES ? !MemoryCeiling.PROCESS.isExhausted() : MemoryCeiling.PROCESS.hasRoom(size)) {
                 return next;
             }
             dropped.increment();

@@ -21,6 +21,7 @@ import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.Requests;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -534,7 +535,7 @@ public final class Dispatcher implements Runner {
     }
 
     private static boolean needsMemory(Command command) {
-        return command.mayAddData || (command.mayAllocate && MemoryBackPressure.isExhausted());
+        return command.mayAddData || (command.mayAllocate && MemoryCeiling.PROCESS.isExhausted());
     }
 
     /// Holds the command back while too many keyspace events wait to be compared with patterns.

@@ -23,6 +23,7 @@ import io.redpoll.node.store.StoreException;
 import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.bytes.TextTooLongException;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -120,7 +121,7 @@ final class Execution implements KeyChangeListener {
             throw CommandException.OUT_OF_MEMORY;
         }
         if ((call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX)
-                || (call.command().mayAllocate && MemoryBackPressure.isExhausted())) {
+                || (call.command().mayAllocate && MemoryCeiling.PROCESS.isExhausted())) {
             call.memory().require(0);
         }
         run(call, slot, start, length, nowMs);

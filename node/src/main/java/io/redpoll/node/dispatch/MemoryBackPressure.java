@@ -13,9 +13,6 @@ final class MemoryBackPressure {
     /// The clients of a cache expect no error, and a round of defragmentation visits every key.
     private static final long CACHE_WAIT_MS_MAX = 60_000;
 
-    /// How far above the ceiling the writes may go that usually free memory, or are part of a small transaction.
-    private static final long EXCESS_BYTES_MAX = 8 << 20;
-
     private final EvictionLimit evictionLimit;
     private final ShortageTimer shortage = new ShortageTimer();
     private boolean isShort;
@@ -40,11 +37,6 @@ final class MemoryBackPressure {
 
     boolean isShort() {
         return isShort;
-    }
-
-    /// Whether the process is so far above its ceiling that only whole keys may be deleted.
-    static boolean isExhausted() {
-        return !MemoryCeiling.PROCESS.hasRoom(-EXCESS_BYTES_MAX);
     }
 
     /// Makes the current command start again soon, unless memory has been short for too long.

@@ -11,6 +11,9 @@ import java.util.function.LongSupplier;
 /// it is measured. Code that allocates in small steps asks [#hasRoom(long)] between them. Code that allocates much at
 /// once [reserves][#tryReserve(long)] it first. Without a limit, all methods return at once. Safe for any thread.
 public final class MemoryCeiling {
+    /// How far above the ceiling small allocations may go, such as those of writes that usually free memory.
+    private static final long EXCESS_BYTES_MAX = 8 << 20;
+
     /// The limit of the container or the systemd unit, as bin/launch found it; 0 if there is none.
     public static final long LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
 
@@ -99,6 +102,11 @@ public final class MemoryCeiling {
 
     public boolean hasRoom(long moreBytes) {
         return moreBytes <= roomBytes();
+    }
+
+    /// Whether the process is so far above its ceiling that even small allocations must be refused.
+    public boolean isExhausted() {
+        return !hasRoom(-EXCESS_BYTES_MAX);
     }
 
     /// Whether so little is left that new writes should wait. The rest is for those that have begun.
