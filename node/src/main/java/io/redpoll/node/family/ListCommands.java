@@ -229,7 +229,8 @@ public final class ListCommands implements Family {
         if (!list.claim(call.at(1))) {
             throw NO_SUCH_KEY;
         }
-        long index = call.longAt(2);
+        // Redis cuts the index to 32 bits, but sends it to its replicas and its file unchanged.
+        long index = call.isFromServer() ? (int) call.longAt(2) : call.longAt(2);
         expectPassing(call, index);
         if (!list.set(index, call.at(3))) {
             throw INDEX_OUT_OF_RANGE;

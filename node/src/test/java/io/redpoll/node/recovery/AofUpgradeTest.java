@@ -71,6 +71,12 @@ class AofUpgradeTest {
         assertTrue(Files.isDirectory(directory.resolve("appendonlydir")));
     }
 
+    @Test
+    void lsetOfRedis8UsesTheLow32BitsOfItsIndex() throws IOException {
+        Files.write(directory.resolve("appendonly.aof"), commands("RPUSH list a b c", "LSET list 4294967297 x"));
+        assertHolds("LRANGE list 0 -1", "[$a, $x, $c]");
+    }
+
     /// The file is as Redis 8.6.3 writes it: a duplicate XADD has `*` instead of an entry id.
     @Test
     void entriesOfIdempotentProducersAreTakenOver() throws IOException {
