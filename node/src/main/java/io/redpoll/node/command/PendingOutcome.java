@@ -44,15 +44,14 @@ public final class PendingOutcome implements Waiting {
         var session = call.session();
         var reason = outcome.exceptionally(failure -> "the sentinels do not answer: " + ErrorText.of(failure));
         if (session.isOffloaded()) {
-            reply(session, join(reason), success);
+            write(session.reply(), join(reason), success);
             return;
         }
         var waiting = new PendingOutcome();
         session.await(waiting);
         var ignored = reason.thenAccept(refusal -> session.connection().execute(() -> {
             if (!waiting.isCancelled) {
-                reply(session, refusal, success);
-                session.wake();
+                session.replyAndWake(reply -> write(reply, refusal, success));
             }
         }));
     }
@@ -69,11 +68,11 @@ public final class PendingOutcome implements Waiting {
         }
     }
 
-    private static void reply(Session session, @Nullable String reason, Consumer<RespWriter> success) {
+    private static void write(RespWriter reply, @Nullable String reason, Consumer<RespWriter> success) {
         if (reason == null) {
-            success.accept(session.reply());
+            success.accept(reply);
         } else {
-            session.reply().error("ERR " + reason);
+            reply.error("ERR " + reason);
         }
     }
 

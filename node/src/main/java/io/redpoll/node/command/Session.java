@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// A client's connection as commands see it: its user and its state.
@@ -77,6 +78,10 @@ public final class Session {
     private volatile boolean replica;
     private @Nullable ReplicaIntroduction introduction;
     private Replies replies = Replies.ON;
+
+    /// Whether CLIENT REPLY suppresses the reply of the command that waits.
+    private boolean isWaitMuted;
+
     private byte[] name = new byte[0];
     private byte[] libraryName = new byte[0];
     private byte[] libraryVersion = new byte[0];
@@ -711,9 +716,23 @@ public final class Session {
         return waiting;
     }
 
-    /// Begins to wait; [#wake()] ends it.
+    /// Begins to wait, while a command runs. [#wake()] or [#replyAndWake] ends the wait.
     public void await(Waiting reason) {
         waiting = reason;
+        isWaitMuted = replies == Replies.OFF || replies == Replies.SKIP;
+    }
+
+    /// Whether CLIENT REPLY suppresses the reply of the command that waits. On the session's event loop only.
+    public boolean isWaitMuted() {
+        return isWaitMuted;
+    }
+
+    /// Writes the reply of the command that waits unless it [is muted][#isWaitMuted()], and calls [#wake()].
+    public void replyAndWake(Consumer<RespWriter> writer) {
+        if (!isWaitMuted) {
+            writer.accept(reply);
+        }
+        wake();
     }
 
     /// Ends waiting and continues with the remaining requests. On the session's event loop only.

@@ -39,7 +39,6 @@ final class KeyWait implements Waiting {
     private final int protocol;
     private final int slot;
     private final int[] otherSlots;
-    private final boolean muted;
     private final List<KeyWaits.Entry> entries = new ArrayList<>(1);
     private final int requestBytes;
     private @Nullable ByteBuf request;
@@ -67,7 +66,6 @@ final class KeyWait implements Waiting {
         this.protocol = session.reply().protocol();
         this.slot = call.at(awaited.firstKey()).slot();
         this.otherSlots = otherSlots;
-        this.muted = session.replies() == Session.Replies.OFF || session.replies() == Session.Replies.SKIP;
         var copy = copy(call);
         this.requestBytes = copy.capacity();
         this.request = copy;
@@ -194,7 +192,7 @@ final class KeyWait implements Waiting {
             }
             if (reply != null) {
                 session.sawData(leadership);
-                if (muted) {
+                if (session.isWaitMuted()) {
                     reply.release();
                 } else {
                     session.reply().append(reply);
@@ -240,7 +238,7 @@ final class KeyWait implements Waiting {
     }
 
     private void reply(@Nullable CommandException error) {
-        if (muted) {
+        if (session.isWaitMuted()) {
             return;
         }
         if (error != null) {

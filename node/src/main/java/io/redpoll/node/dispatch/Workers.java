@@ -184,9 +184,6 @@ final class Workers implements AutoCloseable {
         private final int requestBytes;
         private final Runnable atEnd;
 
-        /// Whether CLIENT REPLY suppresses the reply to the command.
-        private final boolean isMuted;
-
         /// The worker's session, which builds the reply; null unless the command is running.
         private volatile @Nullable OffloadedSession offloaded;
 
@@ -200,7 +197,6 @@ final class Workers implements AutoCloseable {
             this.session = session;
             this.requestBytes = requestBytes;
             this.atEnd = atEnd;
-            this.isMuted = session.replies() != Session.Replies.ON;
         }
 
         @Override
@@ -221,11 +217,11 @@ final class Workers implements AutoCloseable {
                 return;
             }
             if (reply == null) {
-                if (!isMuted) {
+                if (!session.isWaitMuted()) {
                     session.reply().error(failure.wire());
                 }
             } else {
-                if (isMuted) {
+                if (session.isWaitMuted()) {
                     reply.release();
                 } else if (reply.bytes() != null) {
                     session.sawData(reply.leadership());

@@ -75,13 +75,14 @@ public final class MigrateCommands implements Family {
         background.execute(() -> {
             var outcome = run(wanted, bytes);
             session.connection().execute(() -> {
-                if (outcome.error() == null) {
-                    session.reply().simple(outcome.moved() ? "OK" : "NOKEY");
-                } else {
-                    session.reply().error(outcome.error());
-                }
                 session.writtenPosition(Math.max(session.writtenPosition(), outcome.writtenPosition()));
-                session.wake();
+                session.replyAndWake(reply -> {
+                    if (outcome.error() == null) {
+                        reply.simple(outcome.moved() ? "OK" : "NOKEY");
+                    } else {
+                        reply.error(outcome.error());
+                    }
+                });
             });
         });
     }

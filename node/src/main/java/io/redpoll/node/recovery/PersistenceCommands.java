@@ -17,6 +17,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Session;
+import io.redpoll.proto.resp.RespWriter;
 import java.util.concurrent.Executor;
 
 /// Commands that save data to files: SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE.
@@ -75,14 +76,8 @@ public final class PersistenceCommands implements Family {
             } finally {
                 work.end();
             }
-            session.connection().execute(() -> {
-                if (saved) {
-                    session.reply().ok();
-                } else {
-                    session.reply().error("ERR");
-                }
-                session.wake();
-            });
+            session.connection()
+                    .execute(() -> session.replyAndWake(saved ? RespWriter::ok : reply -> reply.error("ERR")));
         });
     }
 
@@ -123,10 +118,8 @@ public final class PersistenceCommands implements Family {
     }
 
     private boolean begin(Session session) {
-        boolean begun = saver.begin(() -> session.connection().execute(() -> {
-            session.reply().simple("Background saving started");
-            session.wake();
-        }));
+        boolean begun = saver.begin(() -> session.connection()
+                .execute(() -> session.replyAndWake(reply -> reply.simple("Background saving started"))));
         if (begun) {
             session.await(() -> {}); // the event loop that runs this will also run the task with the reply, but later
         }

@@ -4,6 +4,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Waiting;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.proto.resp.RespWriter;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -132,15 +133,13 @@ public final class ReplicaWaits {
             forget();
             session.connection().execute(() -> {
                 if (session.waiting() == this) {
-                    reply(error);
-                    session.wake();
+                    session.replyAndWake(reply -> write(reply, error));
                 }
             });
             return true;
         }
 
-        private void reply(@Nullable CommandException error) {
-            var reply = session.reply();
+        private void write(RespWriter reply, @Nullable CommandException error) {
             if (error != null) {
                 reply.error(error.wire());
             } else if (lacksFile()) {

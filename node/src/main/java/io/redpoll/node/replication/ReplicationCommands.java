@@ -204,14 +204,14 @@ public final class ReplicationCommands implements Family {
     }
 
     private static void reply(Session session, @Nullable IOException failure) {
-        session.connection().execute(() -> {
-            if (failure == null) {
-                session.reply().ok();
-            } else {
-                session.reply().error("ERR the role cannot be changed: " + ErrorText.of(failure));
-            }
-            session.wake();
-        });
+        session.connection()
+                .execute(() -> session.replyAndWake(reply -> {
+                    if (failure == null) {
+                        reply.ok();
+                    } else {
+                        reply.error("ERR the role cannot be changed: " + ErrorText.of(failure));
+                    }
+                }));
     }
 
     final Command role = runs("role", NOSCRIPT, LOADING, STALE, FAST)

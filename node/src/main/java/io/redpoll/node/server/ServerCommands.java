@@ -24,6 +24,8 @@ import io.redpoll.node.store.Keyspace;
 
 /// Commands for the server as a whole: INFO, TIME, FLUSHALL, SHUTDOWN and so on.
 public final class ServerCommands implements Family {
+    private static final String SHUTDOWN_FAILED = "ERR Errors trying to SHUTDOWN. Check logs.";
+
     private static final int ALL_DATABASES = -1;
 
     private final Info info;
@@ -172,9 +174,6 @@ public final class ServerCommands implements Family {
                 saving,
                 now,
                 force,
-                () -> session.connection().execute(() -> {
-                    session.reply().error("ERR Errors trying to SHUTDOWN. Check logs.");
-                    session.wake();
-                }));
+                () -> session.connection().execute(() -> session.replyAndWake(reply -> reply.error(SHUTDOWN_FAILED))));
     }
 }

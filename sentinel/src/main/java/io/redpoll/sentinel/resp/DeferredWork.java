@@ -44,8 +44,7 @@ final class DeferredWork {
             }
             session.connection().execute(() -> {
                 if (!session.isClosing()) {
-                    reply.accept(session.reply());
-                    session.wake();
+                    session.replyAndWake(reply);
                 }
             });
         });
