@@ -299,7 +299,7 @@ public final class AclCommands implements Family {
         if (!meant.accepts(call.count() - 3)) {
             throw CommandException.wrongNumberOfArguments(meant.name);
         }
-        var denial = user.denial(meant, call.from(3), call.session().db(), call.positions());
+        var denial = user.denial(meant, call.from(3), call.session().db(), call.positions(), PatternMatcher.begin());
         if (denial == null) {
             call.reply().ok();
         } else {

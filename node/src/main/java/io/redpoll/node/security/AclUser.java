@@ -15,6 +15,9 @@ public final class AclUser implements User {
     private static final int REMOVED_NAME_LENGTH_MAX = 256;
     private static final int REMOVED_BYTES_MAX = 1024;
 
+    private static final CommandException TOO_MANY_COMPARISONS =
+            CommandException.error("Too many keys or channels to compare with the ACL patterns of this user");
+
     private final AclLog log;
     private volatile String name;
     private volatile Account account;
@@ -92,9 +95,13 @@ public final class AclUser implements User {
         }
         var transaction = context == Context.MULTI ? call.session().transaction() : null;
         int database = transaction == null ? call.session().db() : transaction.database();
-        var denial = denial(call.command(), call, database, call.positions());
+        var matcher = PatternMatcher.begin(call);
+        var denial = denial(call.command(), call, database, call.positions(), matcher);
         if (denial == null) {
             return null;
+        }
+        if (matcher.isExhausted()) {
+            return TOO_MANY_COMPARISONS;
         }
         log.denied(
                 denial,
@@ -108,14 +115,14 @@ public final class AclUser implements User {
     ///
     /// @param positions scratch space
     @Nullable
-    Denial denial(Command command, Arguments call, int database, KeyPositions positions) {
+    Denial denial(Command command, Arguments call, int database, KeyPositions positions, PatternMatcher matcher) {
         var now = account;
-        var denial = now.permissions().denial(command, call, database, positions);
+        var denial = now.permissions().denial(command, call, database, positions, matcher);
         for (var selector : now.selectors()) {
             if (denial == null) {
                 return null;
             }
-            var other = selector.denial(command, call, database, positions);
+            var other = selector.denial(command, call, database, positions, matcher);
             denial = other == null || other.tellsMoreThan(denial) ? other : denial;
         }
         return denial;
@@ -124,27 +131,29 @@ public final class AclUser implements User {
     /// Whether the user may subscribe to a channel or to a pattern.
     public boolean mayListen(Slice name, boolean isPattern) {
         var now = account;
-        return now.permissions().channels().allow(name, isPattern)
+        var matcher = PatternMatcher.begin();
+        return now.permissions().channels().allow(name, isPattern, matcher)
                 || now.selectors().stream()
-                        .anyMatch(selector -> selector.channels().allow(name, isPattern));
+                        .anyMatch(selector -> selector.channels().allow(name, isPattern, matcher));
     }
 
     @Override
     public boolean may(Call call) {
-        return isUnrestricted || denial(call.command(), call, call.session().db(), call.positions()) == null;
+        return isUnrestricted
+                || denial(call.command(), call, call.session().db(), call.positions(), PatternMatcher.begin()) == null;
     }
 
     @Override
     public boolean mayReadEveryKey(Call call) {
         var now = account;
-        var positions = call.positions();
-        return mayReadEveryKey(now.permissions(), call, positions)
-                || now.selectors().stream().anyMatch(selector -> mayReadEveryKey(selector, call, positions));
+        var matcher = PatternMatcher.begin();
+        return mayReadEveryKey(now.permissions(), call, matcher)
+                || now.selectors().stream().anyMatch(selector -> mayReadEveryKey(selector, call, matcher));
     }
 
-    private static boolean mayReadEveryKey(Permissions permissions, Call call, KeyPositions positions) {
+    private static boolean mayReadEveryKey(Permissions permissions, Call call, PatternMatcher matcher) {
         return permissions.keys().allowReadingAll()
-                && permissions.denial(call.command(), call, call.session().db(), positions) == null;
+                && permissions.denial(call.command(), call, call.session().db(), call.positions(), matcher) == null;
     }
 
     /// The user's name and rules, as one line.

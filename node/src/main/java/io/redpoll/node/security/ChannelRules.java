@@ -30,12 +30,12 @@ final class ChannelRules {
 
     /// @param isPattern whether the name is a pattern to subscribe to: it must be literally allowed, because it is
     ///     unknown which channels it will match
-    boolean allow(Slice name, boolean isPattern) {
+    boolean allow(Slice name, boolean isPattern, PatternMatcher matcher) {
         if (allowsAll) {
             return true;
         }
         for (var pattern : patterns) {
-            if (isPattern ? pattern.isWrittenAs(name) : pattern.matches(name)) {
+            if (isPattern ? matcher.isSame(pattern, name) : matcher.matches(pattern, name)) {
                 return true;
             }
         }

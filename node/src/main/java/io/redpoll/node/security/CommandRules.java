@@ -143,7 +143,7 @@ final class CommandRules {
         Permissions.requireName(argument);
         var all = new HashSet<>(words.getOrDefault(command.id(), Set.of()));
         all.add(argument);
-        words.put(command.id(), Set.copyOf(all));
+        words.put(command.id(), all); // not Set.copyOf, which is slow for words with equal hash codes
     }
 
     /// Returns the list of rules with one more rule. The new rule replaces earlier rules for the same name and for its

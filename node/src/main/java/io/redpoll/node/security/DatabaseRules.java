@@ -4,23 +4,23 @@ import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Group;
 import io.redpoll.proto.bytes.Slice;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The databases that a user may work in, as Valkey's rules `db=0,3`, `alldbs` and `resetdbs` say. Immutable.
 final class DatabaseRules {
-    static final DatabaseRules NONE = new DatabaseRules(List.of());
+    static final DatabaseRules NONE = new DatabaseRules(Set.of());
     static final DatabaseRules EVERYTHING = new DatabaseRules(null);
 
-    /// The heap size of a boxed number in a list.
-    private static final long NUMBER_BYTES = 24;
+    /// The heap size of a boxed number in a set.
+    private static final long NUMBER_BYTES = 64;
 
     /// The allowed databases; null if all are allowed.
-    private final @Nullable List<Integer> databases;
+    private final @Nullable Set<Integer> databases;
 
-    private DatabaseRules(@Nullable List<Integer> databases) {
+    private DatabaseRules(@Nullable Set<Integer> databases) {
         this.databases = databases;
     }
 
@@ -29,7 +29,7 @@ final class DatabaseRules {
     }
 
     private boolean allow(long database) {
-        return databases == null || databases.stream().anyMatch(allowed -> allowed == database);
+        return databases == null || (database == (int) database && databases.contains((int) database));
     }
 
     /// Whether a command may run. The user needs access to the databases that the arguments name and, if the command
@@ -68,14 +68,14 @@ final class DatabaseRules {
     ///
     /// @param numbers the database numbers, separated by commas
     static DatabaseRules of(String numbers) throws RuleException {
-        var databases = new ArrayList<Integer>();
+        var databases = new LinkedHashSet<Integer>();
         for (var number : numbers.split(",", -1)) {
             if (!number.matches("\\d{1,9}")) {
                 throw RuleException.syntax();
             }
             databases.add(Integer.parseInt(number));
         }
-        return new DatabaseRules(List.copyOf(databases));
+        return new DatabaseRules(databases);
     }
 
     /// An estimate of the heap that the rules take.

@@ -43,14 +43,14 @@ final class KeyRules {
 
     /// Whether a command may access the key in this way. Any permission for the key is enough to check whether it
     /// exists.
-    boolean allow(Slice key, KeyAccess access) {
+    boolean allow(Slice key, KeyAccess access, PatternMatcher matcher) {
         if (allowsAll || access == KeyAccess.NAMES) {
             return true;
         }
         boolean reads = access.tellsData();
         boolean writes = access.changesData();
         for (var rule : rules) {
-            if ((rule.reads || !reads) && (rule.writes || !writes) && rule.pattern.matches(key)) {
+            if (matcher.matches(rule.pattern, key) && (rule.reads || !reads) && (rule.writes || !writes)) {
                 return true;
             }
         }

@@ -30,8 +30,8 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     ///
     /// @param positions scratch space
     @Nullable
-    Denial denial(Command command, Arguments call, int database, KeyPositions positions) {
-        if (!commands.allow(command, call)) {
+    Denial denial(Command command, Arguments call, int database, KeyPositions positions, PatternMatcher matcher) {
+        if (!matcher.trySpend(call.count()) || !commands.allow(command, call)) {
             return new Denial(Denial.Reason.COMMAND, command.name, 0);
         }
         if (!databases.allow(command, call, database)) {
@@ -41,15 +41,15 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
             command.findKeys(call, positions);
             for (int i = 0; i < positions.count(); i++) {
                 int at = positions.at(i);
-                if (!keys.allow(call.at(at), positions.access(i))) {
+                if (!keys.allow(call.at(at), positions.access(i), matcher)) {
                     return Denial.of(Denial.Reason.KEY, call.at(at), at);
                 }
             }
         }
-        return channels.allowsAll() ? null : channelDenial(command, call);
+        return channels.allowsAll() ? null : channelDenial(command, call, matcher);
     }
 
-    private @Nullable Denial channelDenial(Command command, Arguments call) {
+    private @Nullable Denial channelDenial(Command command, Arguments call, PatternMatcher matcher) {
         boolean isPattern = command.name.equals("psubscribe");
         int last = switch (command.name) {
             case "publish", "spublish" -> 1;
@@ -57,7 +57,7 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
             default -> 0;
         };
         for (int at = 1; at <= last; at++) {
-            if (!channels.allow(call.at(at), isPattern)) {
+            if (!channels.allow(call.at(at), isPattern, matcher)) {
                 return Denial.of(Denial.Reason.CHANNEL, call.at(at), at);
             }
         }

@@ -34,6 +34,10 @@ public final class Users {
     /// The heap that each word of a selector, or number of a list, takes while it is parsed.
     private static final int WORD_BYTES = 64;
 
+    /// The limit for the work of one ACL SETUSER, in copied bytes of about 1 ns each. Each rule copies the earlier
+    /// ones.
+    private static final long WORK_MAX = 1 << 30;
+
     private static final CommandTable NO_COMMANDS = CommandTable.of();
 
     private final HeapAccount heap = HeapBudget.USERS.open(BYTES_MAX);
@@ -192,7 +196,7 @@ public final class Users {
         var user = users.get(name);
         long presentBytes = user == null ? 0 : user.bytes();
         long bytesMax = presentBytes + Math.max(0, heap.bytesMax() - heap.usedBytes()) - AclUser.ownBytes(name);
-        var account = with(rules, user == null ? initial() : user.account(), table, bytesMax + INTERIM_BYTES);
+        var account = with(rules, user == null ? initial() : user.account(), table, bytesMax + INTERIM_BYTES, WORK_MAX);
         requireRoom(account.bytes(), bytesMax);
         return account;
     }
@@ -221,12 +225,18 @@ public final class Users {
         }
     }
 
-    private Account with(List<String> rules, Account before, CommandTable table, long bytesMax) {
+    private Account with(List<String> rules, Account before, CommandTable table, long bytesMax, long workMax) {
         var account = before;
+        long work = 0;
         for (var rule : withWholeSelectors(rules)) {
             long separators =
                     rule.chars().filter(next -> next == ' ' || next == ',').count();
-            requireRoom(rule.length() + WORD_BYTES * separators, bytesMax);
+            long ruleBytes = rule.length() + WORD_BYTES * separators;
+            requireRoom(ruleBytes, bytesMax);
+            work += account.bytes() + separators * ruleBytes;
+            if (work > workMax) {
+                throw CommandException.error("Too many ACL rules for one command. Use several commands");
+            }
             try {
                 account = account.with(rule, table, initial());
             } catch (RuleException e) {
@@ -330,7 +340,7 @@ public final class Users {
                 throw CommandException.error("A user has no name of its own");
             }
             roomBytes -= AclUser.ownBytes(words.getFirst());
-            roomBytes -= with(words.subList(1, words.size()), initial(), table, roomBytes)
+            roomBytes -= with(words.subList(1, words.size()), initial(), table, roomBytes, Long.MAX_VALUE)
                     .bytes();
         }
     }
@@ -339,7 +349,8 @@ public final class Users {
         Map<String, Account> accounts = new TreeMap<>();
         for (var line : lines) {
             var name = line.getFirst();
-            if (accounts.put(name, with(line.subList(1, line.size()), initial(), table, Long.MAX_VALUE)) != null) {
+            if (accounts.put(name, with(line.subList(1, line.size()), initial(), table, Long.MAX_VALUE, Long.MAX_VALUE))
+                    != null) {
                 throw CommandException.error("Duplicate user '" + name + "' found");
             }
         }

@@ -248,6 +248,29 @@ class LoopTimeTest {
         }
     }
 
+    @Test
+    void permissionCheckOfManyKeysLeavesTheEventLoop() throws IOException {
+        var before = loops();
+        try (var node = TestServers.start(OPTIONS);
+                var peer = new RespClient(node.port())) {
+            var patterns = IntStream.range(0, 1000)
+                    .mapToObj(i -> " ~tenant:" + i + ":*")
+                    .collect(Collectors.joining());
+            assertEquals("+OK", peer.ask("ACL SETUSER default resetkeys" + patterns));
+            assertEquals("+OK", peer.ask("SET tenant:999:a 1"));
+            var exists = "EXISTS" + " tenant:999:a".repeat(2000);
+            long loop = loops().stream()
+                    .filter(id -> !before.contains(id))
+                    .findFirst()
+                    .orElseThrow();
+            assertEquals(":2000", peer.ask(exists));
+            assertEquals("-NOPERM No permissions to access a key", peer.ask(exists + " other"));
+
+            long tookNs = withoutReplies(peer, loop, () -> peer.send(exists));
+            assertTrue(tookNs < ONCE_NS_MAX, () -> tookNs / 1_000_000 + " ms");
+        }
+    }
+
     private interface Requests {
         void send() throws IOException;
     }
