@@ -435,12 +435,13 @@ public final class Session {
 
     /// Notes that the next reply may depend on data. Called on the session's event loop.
     ///
-    /// If several replies are sent together, the value for the first one is kept. A value that was noted before a
-    /// command blocked is overwritten, because no reply depends on it.
+    /// If several replies are sent together, the value for the first one that was made as the leader is kept. A
+    /// value that was noted before a command blocked is overwritten, because no reply depends on it.
     ///
-    /// @param leadership this node's leadership number when the data was read; 0 if it was not the leader
+    /// @param leadership this node's leadership number when the data was read; 0 if it was not the leader;
+    ///     [#NOTHING_SEEN] has no effect
     public void sawData(long leadership) {
-        if (dataSeenIn == NOTHING_SEEN || reply.size() == 0) {
+        if (leadership != NOTHING_SEEN && (dataSeenIn <= 0 || reply.size() == 0)) {
             dataSeenIn = leadership;
         }
     }

@@ -54,7 +54,7 @@ public final class OffloadedSession {
     ///
     /// @param bytes the reply, which the receiver must release; null if there is none
     /// @param position see [Session#writtenPosition()]; 0 if nothing was written
-    /// @param leadership the number of this node's period as leader in which the command ran
+    /// @param leadership see [Session#takeDataSeen()]
     /// @param db the selected database: a transaction may contain SELECT
     /// @param isReadonly see [Session#isReadonly()]: a transaction may contain READONLY
     public record Reply(@Nullable ByteBuf bytes, long position, long leadership, int db, boolean isReadonly) {
@@ -104,7 +104,7 @@ public final class OffloadedSession {
         return new Reply(
                 session.reply().take(),
                 session.writtenPosition(),
-                Math.max(0, session.takeDataSeen()),
+                session.takeDataSeen(),
                 session.db(),
                 session.isReadonly());
     }

@@ -87,6 +87,22 @@ class StrictModeTest {
     }
 
     @Test
+    void writeAfterAnOffloadedCommandWithoutDataWaitsForTheReplica() {
+        try (var client = new TestClient(master.port);
+                var later = new TestClient(master.port)) {
+            assertEquals("OK", later.call("CLIENT STRICT off"));
+            client.send("COMMAND DOCS", "SET key value");
+            replica.awaitWrite("value");
+            assertEquals("OK", later.call("SET key later"), "the master has the writes on disk");
+            assertNoReply(client);
+
+            replica.confirmUntil("the write is acknowledged", client::hasReply);
+            client.read();
+            assertEquals("OK", client.read());
+        }
+    }
+
+    @Test
     void clientStrictOffDoesNotReleaseRepliesOfEarlierCommands() {
         try (var client = new TestClient(master.port);
                 var later = new TestClient(master.port)) {

@@ -31,11 +31,19 @@ final class TestClient implements AutoCloseable {
         return read();
     }
 
-    void send(String command) {
-        var words = command.split(" ", -1);
-        var text = new StringBuilder("*" + words.length + "\r\n");
-        for (var word : words) {
-            text.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+    /// Sends commands in one write.
+    void send(String... commands) {
+        var text = new StringBuilder();
+        for (var command : commands) {
+            var words = command.split(" ", -1);
+            text.append('*').append(words.length).append("\r\n");
+            for (var word : words) {
+                text.append('$')
+                        .append(word.length())
+                        .append("\r\n")
+                        .append(word)
+                        .append("\r\n");
+            }
         }
         try {
             socket.getOutputStream().write(text.toString().getBytes(StandardCharsets.ISO_8859_1));
