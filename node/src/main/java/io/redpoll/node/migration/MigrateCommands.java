@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 
 /// MIGRATE, which moves keys to another server.
 public final class MigrateCommands implements Family {
@@ -29,14 +30,17 @@ public final class MigrateCommands implements Family {
     private static final int MIGRATION_BYTES = 256 << 10;
 
     private final KeyMigrator migrations;
+    private final LongSupplier leadership;
     private final Executor background;
 
     /// Migrations continue if their clients disconnect, so nothing else limits them.
     private final HeapAccount heap = HeapBudget.MIGRATIONS.open();
 
+    /// @param leadership supplies the number of this node's period as leader
     /// @param background runs migrations, which wait for the other server
-    public MigrateCommands(KeyMigrator migrations, Executor background) {
+    public MigrateCommands(KeyMigrator migrations, LongSupplier leadership, Executor background) {
         this.migrations = migrations;
+        this.leadership = leadership;
         this.background = background;
     }
 
@@ -71,11 +75,13 @@ public final class MigrateCommands implements Family {
             throw CommandException.error("too many keys are being migrated, try again later");
         }
         var session = call.session();
+        long beganIn = leadership.getAsLong();
         session.await(() -> {});
         background.execute(() -> {
             var outcome = run(wanted, bytes);
             session.connection().execute(() -> {
                 session.writtenPosition(Math.max(session.writtenPosition(), outcome.writtenPosition()));
+                session.sawData(beganIn);
                 session.replyAndWake(reply -> {
                     if (outcome.error() == null) {
                         reply.simple(outcome.moved() ? "OK" : "NOKEY");
