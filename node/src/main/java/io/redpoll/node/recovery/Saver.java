@@ -431,14 +431,14 @@ public final class Saver implements AutoCloseable {
     /// @return null if the snapshot was cancelled
     public @Nullable FileChannel write(Contents contents, Runnable atTheCut, BooleanSupplier givenUp)
             throws IOException, InterruptedException {
-        return write(contents, () -> {}, atTheCut, givenUp);
+        return write(contents, _ -> true, atTheCut, givenUp);
     }
 
     /// An additional condition to wait for before the snapshot is taken. No other snapshot can be made during the wait.
     @FunctionalInterface
     public interface Readiness {
-        /// Returns when the snapshot can be made, or was cancelled.
-        void await() throws InterruptedException;
+        /// Waits until the snapshot can be made; false after a timeout.
+        boolean await(long milliseconds) throws InterruptedException;
     }
 
     /// Like [#write(Contents, Runnable, BooleanSupplier)], for a caller that chooses the moment itself.
@@ -454,7 +454,11 @@ public final class Saver implements AutoCloseable {
         }
         try {
             cancelled = false;
-            readiness.await();
+            while (!readiness.await(TURN_MS)) {
+                if (cancelled || cuts.isLast() || givenUp.getAsBoolean()) {
+                    return null;
+                }
+            }
             for (int attempt = 0; attempt < ATTEMPTS_MAX && !cancelled && !givenUp.getAsBoolean(); attempt++) {
                 var file = unnamed(contents, atTheCut, givenUp);
                 if (file != null) {

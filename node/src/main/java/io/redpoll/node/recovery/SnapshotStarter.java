@@ -62,6 +62,11 @@ public final class SnapshotStarter {
         return turn.hasQueuedThreads() || isLast;
     }
 
+    /// Whether the final save before shutdown is waiting or running.
+    boolean isLast() {
+        return isLast;
+    }
+
     /// Cancels any snapshot in progress, and returns when it has ended. From now on, only the caller can begin a
     /// snapshot, until [#endLastTurn()]. Used for the final save before shutdown.
     public void awaitLastTurn() throws InterruptedException {

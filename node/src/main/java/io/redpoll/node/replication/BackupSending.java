@@ -29,6 +29,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private static final Logger LOG = Logger.getLogger(BackupSending.class.getName());
     private static final int PART_BYTES = 256 << 10;
     private static final int CUT_WITHIN_SECONDS = 30;
+    private static final String NOT_LEADING = "the node does not lead its shard";
     private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// How often the tool gets an empty part as a heartbeat while the file is written. The tool times out after five
@@ -45,6 +46,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     // Used only by the sending thread.
     private boolean isCut;
+    private long waitedMs;
     private long sentAtNs;
     private String failure = "the data could not be written: the log says why";
 
@@ -70,7 +72,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                     .saver()
                     .write(
                             new Saver.Contents(true, true, RdbVersion.AUTO),
-                            this::awaitWord,
+                            this::awaitRequest,
                             this::cut,
                             this::isGivenUp);
             if (file == null) {
@@ -104,12 +106,23 @@ final class BackupSending implements StreamObserver<BackupRequest> {
         }
     }
 
-    private void awaitWord() throws InterruptedException {
-        down.onNext(
-                BackupReply.newBuilder().setReady(CutReady.getDefaultInstance()).build());
-        if (!asked.await(CUT_WITHIN_SECONDS, TimeUnit.SECONDS)) {
+    /// Tells the tool once that the node is ready, and waits for its request.
+    private boolean awaitRequest(long milliseconds) throws InterruptedException {
+        if (waitedMs == 0) {
+            down.onNext(BackupReply.newBuilder()
+                    .setReady(CutReady.getDefaultInstance())
+                    .build());
+        }
+        if (asked.await(milliseconds, TimeUnit.MILLISECONDS)) {
+            return true;
+        }
+        waitedMs += milliseconds;
+        if (!member.isLeading()) {
+            fail(NOT_LEADING); // a rollback or a full resynchronization may wait for this snapshot
+        } else if (waitedMs >= TimeUnit.SECONDS.toMillis(CUT_WITHIN_SECONDS)) {
             fail("cluster-cli did not request the snapshot within " + CUT_WITHIN_SECONDS + " s");
         }
+        return false;
     }
 
     /// Called at the moment of the snapshot, under all slot locks. If databases are emptied later, the
@@ -121,7 +134,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
         }
         isCut = true;
         if (!member.isLeading()) {
-            fail("the node does not lead its shard");
+            fail(NOT_LEADING);
             return;
         }
         var status = member.status();

@@ -1,6 +1,7 @@
 package io.redpoll.node.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -8,6 +9,7 @@ import io.redpoll.proto.rpc.BackupReply;
 import io.redpoll.proto.rpc.BackupRequest;
 import io.redpoll.proto.rpc.MakeCut;
 import io.redpoll.proto.rpc.PrepareCut;
+import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,9 +51,28 @@ class BackupSendingTest {
         assertTrue(replies.all.getLast().getPart().getBytes().size() > 0);
     }
 
+    @Test
+    void preparedBackupDoesNotDelayTheFinalSave() {
+        var replies = new Replies();
+        try (var node = new TestNode(directory, Ports.take())) {
+            var sending = new BackupSending(node.member, replies, MonotonicClock.SYSTEM);
+            sending.onNext(BackupRequest.newBuilder()
+                    .setPrepare(PrepareCut.getDefaultInstance())
+                    .build());
+            Await.until("the backup is prepared", () -> !replies.all.isEmpty());
+
+            assertTrue(node.member.data().saver().saveLast());
+
+            Await.until("the backup fails", () -> replies.failure != null);
+            assertFalse(
+                    String.valueOf(replies.failure).contains("did not request"), "it must not wait for its timeout");
+        }
+    }
+
     private static final class Replies extends ServerCallStreamObserver<BackupReply> {
         final List<BackupReply> all = new CopyOnWriteArrayList<>();
         volatile boolean completed;
+        volatile @Nullable Throwable failure;
 
         @Override
         public void onNext(BackupReply reply) {
@@ -59,7 +81,7 @@ class BackupSendingTest {
 
         @Override
         public void onError(Throwable failure) {
-            throw new AssertionError(failure);
+            this.failure = failure;
         }
 
         @Override
