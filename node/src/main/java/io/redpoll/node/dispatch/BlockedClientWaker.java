@@ -32,6 +32,10 @@ import org.jspecify.annotations.Nullable;
 /// the needed locks in order. If a slow command holds one of them, the clients of that key are served when the slow
 /// command ends. The command that changed the key never waits for blocked clients and never fails because of them.
 final class BlockedClientWaker {
+    /// Above this size of the replies on their way to event loops, another one needs room among the clients'
+    /// buffers.
+    private static final long UNDELIVERED_BYTES_MAX = 8 << 20;
+
     private final KeyWaits waits;
     private final LongCommands longCommands;
     private final ServingState state;
@@ -79,40 +83,53 @@ final class BlockedClientWaker {
     /// that made the keys ready, or no locks. On return, it may hold other locks.
     void serve(long nowMs) {
         for (var queue = ready.poll(); queue != null; queue = ready.poll()) {
-            keyBytes.truncate(0);
-            keyBytes.plain(queue.key);
-            key.point(keyBytes.address(), keyBytes.size());
-            serve(queue, nowMs);
+            pointAt(queue);
+            for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
+                if (!entry.wait.defer(queue) && !serve(entry.wait, queue, nowMs)) {
+                    break;
+                }
+            }
         }
     }
 
-    private void serve(KeyWaits.Queue queue, long nowMs) {
-        for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
-            var wait = entry.wait;
-            if (!held.holds(key.slot()) && !hold(wait, queue)) {
-                return;
-            }
-            int type = type(queue.db, nowMs);
-            boolean fails = wait.awaited().failsWithoutKey();
-            if ((fails || type == wait.awaited().type()) && !holdsAll(wait)) {
-                if (!hold(wait, queue)) {
-                    return;
-                }
-                type = type(queue.db, nowMs);
-            }
-            if (type == wait.awaited().type()) {
-                serve(wait, nowMs);
-            } else if (fails) {
-                var redirect = redirect(wait);
-                if (redirect == null) {
-                    serve(wait, nowMs);
-                } else {
-                    fail(wait, redirect);
-                }
-            } else if (type == Type.NONE && !waits.failsOnDeletion(queue)) {
-                return;
-            }
+    /// Serves one client from a key that it has [deferred][KeyWait#defer]. On entry, this thread holds no locks.
+    void serveDeferred(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
+        pointAt(queue);
+        serve(wait, queue, nowMs);
+    }
+
+    private void pointAt(KeyWaits.Queue queue) {
+        keyBytes.truncate(0);
+        keyBytes.plain(queue.key);
+        key.point(keyBytes.address(), keyBytes.size());
+    }
+
+    /// @return false if no further client of the queue can be served now
+    private boolean serve(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
+        if (!held.holds(key.slot()) && !hold(wait, queue)) {
+            return false;
         }
+        int type = type(queue.db, nowMs);
+        boolean fails = wait.awaited().failsWithoutKey();
+        if ((fails || type == wait.awaited().type()) && !holdsAll(wait)) {
+            if (!hold(wait, queue)) {
+                return false;
+            }
+            type = type(queue.db, nowMs);
+        }
+        if (type == wait.awaited().type()) {
+            serve(wait, nowMs);
+        } else if (fails) {
+            var redirect = redirect(wait);
+            if (redirect == null) {
+                serve(wait, nowMs);
+            } else {
+                fail(wait, redirect);
+            }
+        } else {
+            return type != Type.NONE || waits.failsOnDeletion(queue);
+        }
+        return true;
     }
 
     private int type(int db, long nowMs) {
@@ -181,6 +198,8 @@ final class BlockedClientWaker {
                 if (found) {
                     timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
                     wait.served(reply.take(), session.writtenPosition(), state.leadership()); // frees the arguments
+                } else {
+                    wait.foundNothing();
                 }
             } catch (CommandException e) {
                 fail(wait, e);
@@ -203,6 +222,9 @@ final class BlockedClientWaker {
     private void retry(KeyWait wait, Call waiting) {
         // One change may serve thousands of clients. Their limits apply only when the replies reach their event loops.
         waiting.memory().require(0);
+        if (waits.undeliveredBytes.get() > UNDELIVERED_BYTES_MAX) {
+            session.requireRoom(0);
+        }
         int at = wait.awaited().firstKey();
         while (!waiting.at(at).sameAs(key)) {
             at++;

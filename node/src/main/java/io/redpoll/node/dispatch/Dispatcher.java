@@ -616,14 +616,20 @@ public final class Dispatcher implements Runner {
     }
 
     /// Tries to serve the clients blocked on a key. Runs as a task of its own on this dispatcher's event loop.
-    void retry(KeyWaits.Queue queue) {
+    ///
+    /// @param only the client that has deferred this key; null for all clients
+    void retry(KeyWaits.Queue queue, @Nullable KeyWait only) {
         if (handoff.isActive()) {
-            handoff.standby().retry(queue);
+            handoff.standby().retry(queue, only);
             return;
         }
         nowMs = clock.nowMs();
-        ready.add(queue);
         try {
+            if (only == null) {
+                ready.add(queue);
+            } else {
+                blocked.serveDeferred(only, queue, nowMs);
+            }
             serveReady();
         } finally {
             held.release();

@@ -13,8 +13,10 @@ import io.redpoll.node.metrics.Counters;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,9 @@ final class KeyWait implements Waiting {
     private static final long RETRY_MS_MIN = 10;
 
     private static final long RETRY_MS_MAX = 60_000;
+
+    /// A client with more keys [defers][#defer] retries.
+    private static final int FEW_KEYS_MAX = 128;
 
     private final KeyWaits waits;
     private final Dispatcher home;
@@ -43,6 +48,10 @@ final class KeyWait implements Waiting {
     private final int requestBytes;
     private @Nullable ByteBuf request;
     private volatile boolean isRedirectPending;
+
+    /// The keys that are still to be retried; null unless retries are deferred. Changed under this object's
+    /// monitor.
+    private volatile @Nullable SequencedSet<KeyWaits.Queue> deferred;
 
     /// Used only by the session's event loop.
     private @Nullable Future<?> timeout;
@@ -105,18 +114,59 @@ final class KeyWait implements Waiting {
         retryNext(waits.queues(this).iterator());
     }
 
-    /// Each key has a task of its own, so that the event loop serves other clients between thousands of them.
+    /// Each key has a turn of the event loop, so that it serves other clients between thousands of them.
     private void retryNext(Iterator<KeyWaits.Queue> queues) {
         var delayMs = awaited.nextRetryMs();
         if (delayMs == null || session.waiting() != this) {
             return;
         }
         if (queues.hasNext() && delayMs.getAsLong() <= 0) {
-            home.retry(queues.next());
-            session.connection().execute(() -> retryNext(queues));
+            home.retry(queues.next(), null);
+            var _ = session.connection().schedule(() -> retryNext(queues), 0);
         } else {
             scheduleRetry();
         }
+    }
+
+    /// Called after a retry that has not ended the wait. A retry takes time for all keys of the command, so the
+    /// time for a change of all of them is quadratic. With many keys, further retries therefore take one turn of
+    /// the client's event loop each, until none is left.
+    synchronized void foundNothing() {
+        if (deferred == null && awaited.lastKey() - awaited.firstKey() >= FEW_KEYS_MAX) {
+            deferred = new LinkedHashSet<>();
+            var _ = session.connection().schedule(this::retryDeferred, 0);
+        }
+    }
+
+    /// Queues a retry for a key; false if the caller must retry now. See [#foundNothing()].
+    boolean defer(KeyWaits.Queue queue) {
+        if (deferred == null) {
+            return false;
+        }
+        synchronized (this) {
+            var queues = deferred;
+            if (queues != null) {
+                queues.add(queue);
+            }
+            return queues != null;
+        }
+    }
+
+    private void retryDeferred() {
+        var queue = pollDeferred();
+        if (queue != null) {
+            var _ = session.connection().schedule(this::retryDeferred, 0);
+            home.retry(queue, this);
+        }
+    }
+
+    private synchronized KeyWaits.@Nullable Queue pollDeferred() {
+        var queues = deferred;
+        if (queues == null || queues.isEmpty()) {
+            deferred = null;
+            return null;
+        }
+        return queues.removeFirst();
     }
 
     Session session() {
@@ -156,7 +206,7 @@ final class KeyWait implements Waiting {
 
     /// Tries again to serve the clients of a queue. Called on the event loop of this client.
     void retry(KeyWaits.Queue queue) {
-        home.retry(queue);
+        home.retry(queue, null);
     }
 
     /// In cluster mode: ends the wait if its keys are served elsewhere. While the owner is unknown, the wait continues.
@@ -180,7 +230,10 @@ final class KeyWait implements Waiting {
     /// @param leadership the number of this node's period as leader in which the retry ran
     synchronized void served(@Nullable ByteBuf reply, long position, long leadership) {
         over();
+        long replyBytes = reply == null ? 0 : reply.capacity();
+        waits.undeliveredBytes.addAndGet(replyBytes);
         session.connection().execute(() -> {
+            waits.undeliveredBytes.addAndGet(-replyBytes);
             if (session.waiting() != this) {
                 if (reply != null) {
                     reply.release();
@@ -265,6 +318,7 @@ final class KeyWait implements Waiting {
     private void over() {
         var bytes = request;
         request = null;
+        deferred = null;
         if (bytes != null) {
             bytes.release();
         }

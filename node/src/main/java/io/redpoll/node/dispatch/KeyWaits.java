@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// The clients that are blocked on keys: a queue for each key, first come, first served.
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// client waits; otherwise, only commands on the slots with waiting clients are slower.
 final class KeyWaits {
     /// The approximate heap memory for waiting for one key, without the key's name.
-    private static final int KEY_HEAP_BYTES = 300;
+    private static final int KEY_HEAP_BYTES = 350;
 
     private static final byte[] NO_KEY = {};
 
@@ -62,6 +63,9 @@ final class KeyWaits {
             this.queue = queue;
         }
     }
+
+    /// The size of the replies that have not reached their clients' event loops yet.
+    final AtomicLong undeliveredBytes = new AtomicLong();
 
     private final Map<NamedKey, Queue> queueOfKey = new HashMap<>();
     private final Set<KeyWait> waits = new LinkedHashSet<>();

@@ -4,6 +4,7 @@ import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
@@ -79,6 +80,22 @@ class MemoryAttacksTest {
                 + " redis.call('PUBLISH', i % 24 + 1, m) end return 1\" 0");
 
         assertEquals("[+OK, :1]", attacker.ask("EXEC"));
+    }
+
+    @Test
+    void largeEntryForManyBlockedClients() throws IOException {
+        // This leaves the buffers their lowest limit, and puts the ceiling out of reach.
+        assertEquals("+OK", attacker.ask("CONFIG SET maxmemory 1000000gb"));
+        for (int i = 0; i < 200; i++) {
+            connect().send("XREAD BLOCK 0 STREAMS stream $");
+        }
+        Await.info(attacker, "clients", "blocked_clients:200");
+
+        assertEquals(
+                "$1-0", attacker.ask("EVAL \"return redis.call('XADD', 'stream', '1-0', 'f', ('x'):rep(1e7))\" 0"));
+
+        Await.info(attacker, "clients", "blocked_clients:0");
+        assertTrue(node.peakMib() < 1000, node.peakMib() + " MiB");
     }
 
     @Test
