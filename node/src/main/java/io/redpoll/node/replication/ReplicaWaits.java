@@ -7,9 +7,7 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -22,22 +20,15 @@ public final class ReplicaWaits {
     private final LongConsumer asking;
     private final Journal journal;
     private final BooleanSupplier isAppendOnly;
-    private final ScheduledExecutorService timer;
     private final Set<Wait> waits = ConcurrentHashMap.newKeySet();
 
     /// @param asking requests an acknowledgement from the replicas that otherwise send one only periodically
     /// @param isAppendOnly whether this node has an append-only file
-    public ReplicaWaits(
-            Feeds feeds,
-            LongConsumer asking,
-            Journal journal,
-            BooleanSupplier isAppendOnly,
-            ScheduledExecutorService timer) {
+    public ReplicaWaits(Feeds feeds, LongConsumer asking, Journal journal, BooleanSupplier isAppendOnly) {
         this.feeds = feeds;
         this.asking = asking;
         this.journal = journal;
         this.isAppendOnly = isAppendOnly;
-        this.timer = timer;
         journal.file().onDurable(position -> check());
     }
 
@@ -60,7 +51,7 @@ public final class ReplicaWaits {
             asking.accept(wait.position);
         }
         if (timeoutMs > 0) {
-            wait.timeout = timer.schedule(() -> wait.end(null), timeoutMs, TimeUnit.MILLISECONDS);
+            wait.timeout = wait.session.connection().schedule(() -> wait.end(null), timeoutMs);
         }
         if (wait.isOver()) {
             wait.end(null);
@@ -99,7 +90,9 @@ public final class ReplicaWaits {
         private final int local;
         private final int replicas;
         private final AtomicBoolean ended = new AtomicBoolean();
-        private volatile @Nullable ScheduledFuture<?> timeout;
+
+        /// Used only by the session's event loop, so that a wait cannot end before its timeout is known.
+        private @Nullable Future<?> timeout;
 
         Wait(Session session, boolean durable, int local, int replicas) {
             this.session = session;
@@ -130,8 +123,9 @@ public final class ReplicaWaits {
             if (!ended.compareAndSet(false, true)) {
                 return false;
             }
-            forget();
+            waits.remove(this);
             session.connection().execute(() -> {
+                cancelTimeout();
                 if (session.waiting() == this) {
                     session.replyAndWake(reply -> write(reply, error));
                 }
@@ -153,8 +147,7 @@ public final class ReplicaWaits {
             }
         }
 
-        private void forget() {
-            waits.remove(this);
+        private void cancelTimeout() {
             var pending = timeout;
             if (pending != null) {
                 pending.cancel(false);
@@ -164,7 +157,8 @@ public final class ReplicaWaits {
         @Override
         public void cancel() {
             ended.set(true);
-            forget();
+            waits.remove(this);
+            cancelTimeout();
         }
     }
 }

@@ -130,8 +130,7 @@ public final class ShardMember implements AutoCloseable {
                     respReplicas.askForAcknowledgements(position);
                 },
                 journal,
-                () -> data.recovery().isAppendOnly(),
-                timer);
+                () -> data.recovery().isAppendOnly());
         leaderlessPause = new LeaderlessPause(state, data.dispatch().pauses(), timer);
         standalone = new StandaloneRole(identity, data, config, directory, disk);
         agreement = new StrictAgreement(
