@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestServers;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
@@ -18,6 +19,7 @@ import io.redpoll.proto.rpc.SlotMove;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,7 +99,30 @@ class StrictModeTest {
             assertNoReply(client);
 
             replica.confirmUntil("the write is acknowledged", client::hasReply);
-            client.read();
+            assertTrue(client.read().contains("summary"));
+            assertEquals("OK", client.read());
+        }
+    }
+
+    @Test
+    void pipelinedMigrateWaitsUntilTheReplicaHasTheDeletion() throws IOException {
+        try (var targetNode = TestServers.start();
+                var target = new TestClient(targetNode.port());
+                var client = new TestClient(master.port);
+                var later = new TestClient(master.port)) {
+            assertEquals("OK", later.call("CLIENT STRICT off"));
+            assertEquals("OK", later.call("SET key value"));
+            assertEquals("OK", target.call("CLIENT PAUSE 60000 WRITE"));
+            client.send("SELECT 0", "MIGRATE 127.0.0.1 " + targetNode.port() + " key 0 60000");
+            replica.confirmUntil("SELECT is answered", client::hasReply);
+            assertEquals("OK", client.read());
+
+            assertEquals("OK", target.call("CLIENT UNPAUSE"));
+            replica.awaitWrite("DEL");
+            assertEquals("OK", later.call("SET other value"), "the master has the writes on disk");
+            assertNoReply(client);
+
+            replica.confirmUntil("the migration is acknowledged", client::hasReply);
             assertEquals("OK", client.read());
         }
     }

@@ -12,6 +12,7 @@ import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.JournalDirectives;
 import io.redpoll.node.config.KeyspaceDirectives;
 import io.redpoll.node.config.NodeDirectives;
+import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.config.SnapshotConfig;
@@ -31,6 +32,9 @@ import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.migration.KeyMigrator;
+import io.redpoll.node.migration.MigrateCommands;
+import io.redpoll.node.recovery.DumpCommands;
 import io.redpoll.node.recovery.PersistenceCommands;
 import io.redpoll.node.recovery.Recovery;
 import io.redpoll.node.recovery.Rewriter;
@@ -41,6 +45,7 @@ import io.redpoll.node.security.AuditLog;
 import io.redpoll.node.security.PeerRights;
 import io.redpoll.node.security.Users;
 import io.redpoll.node.server.ClientCommands;
+import io.redpoll.node.server.CommandCommands;
 import io.redpoll.node.server.ConfiguredLimits;
 import io.redpoll.node.server.RespServer;
 import io.redpoll.node.server.SelectCommands;
@@ -182,6 +187,12 @@ final class TestNode implements AutoCloseable {
                     new PersistenceCommands(rewriter, saver, Thread::startVirtualThread),
                     new ClusterCommands(
                             state, NodeAnnouncement.of(config, identity.nodeId(), directory), keyspace, journal::end),
+                    new CommandCommands(dispatch::table),
+                    new MigrateCommands(
+                            new KeyMigrator(dispatch, peers, new TlsContext(), timer),
+                            state::leadership,
+                            Thread::startVirtualThread),
+                    new DumpCommands(() -> RdbVersion.AUTO),
                     new SyncCommands(member),
                     new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table)),
                     new ReplicationCommands(member, master -> {}, Thread::startVirtualThread, () -> false)));
