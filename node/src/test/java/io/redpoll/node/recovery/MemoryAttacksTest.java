@@ -91,8 +91,7 @@ class MemoryAttacksTest {
         }
         Await.info(attacker, "clients", "blocked_clients:200");
 
-        assertEquals(
-                "$1-0", attacker.ask("EVAL \"return redis.call('XADD', 'stream', '1-0', 'f', ('x'):rep(1e7))\" 0"));
+        assertEquals("$1-0", attacker.ask("XADD stream 1-0 field " + "x".repeat(10_000_000)));
 
         Await.info(attacker, "clients", "blocked_clients:0");
         assertTrue(node.peakMib() < 1000, node.peakMib() + " MiB");
