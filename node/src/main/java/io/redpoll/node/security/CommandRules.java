@@ -8,11 +8,9 @@ import io.redpoll.node.command.Flag;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The commands that a user may run: the result of rules such as `+@read -keys +config|get`. Immutable.
@@ -34,13 +32,13 @@ final class CommandRules {
     private final BitSet allowed;
 
     /// The first arguments for which a command is allowed, by the command's id.
-    private final Map<Integer, Set<String>> firstArguments;
+    private final Map<Integer, List<String>> firstArguments;
 
     /// A short list of rules that produces these permissions. The first rule is `+@all` or `-@all`.
     private final List<String> rules;
 
     private CommandRules(
-            boolean allowsAll, BitSet allowed, Map<Integer, Set<String>> firstArguments, List<String> rules) {
+            boolean allowsAll, BitSet allowed, Map<Integer, List<String>> firstArguments, List<String> rules) {
         this.allowsAll = allowsAll;
         this.allowed = allowed;
         this.firstArguments = firstArguments;
@@ -107,7 +105,7 @@ final class CommandRules {
         return new CommandRules(isAll, next, Map.copyOf(words), list);
     }
 
-    private static void change(Command command, boolean allows, BitSet allowed, Map<Integer, Set<String>> words) {
+    private static void change(Command command, boolean allows, BitSet allowed, Map<Integer, List<String>> words) {
         allowed.set(command.id(), allows);
         words.remove(command.id());
     }
@@ -123,7 +121,7 @@ final class CommandRules {
 
     /// Allows a command without subcommands for one first argument, as in `+select|0`.
     private static void allowFirstArgument(
-            String name, boolean allows, CommandTable table, Map<Integer, Set<String>> words) throws RuleException {
+            String name, boolean allows, CommandTable table, Map<Integer, List<String>> words) throws RuleException {
         int bar = name.indexOf('|');
         var command = bar < 0 ? null : table.find(name.substring(0, bar));
         if (command == null || !allows) {
@@ -141,9 +139,11 @@ final class CommandRules {
         }
         var argument = name.substring(bar + 1);
         Permissions.requireName(argument);
-        var all = new HashSet<>(words.getOrDefault(command.id(), Set.of()));
-        all.add(argument);
-        words.put(command.id(), all); // not Set.copyOf, which is slow for words with equal hash codes
+        var all = new ArrayList<>(words.getOrDefault(command.id(), List.of()));
+        if (!all.contains(argument)) {
+            all.add(argument);
+            words.put(command.id(), all);
+        }
     }
 
     /// Returns the list of rules with one more rule. The new rule replaces earlier rules for the same name and for its
@@ -152,8 +152,9 @@ final class CommandRules {
         var name = rule.substring(1);
         var next = new ArrayList<String>();
         for (var earlier : rules) {
-            var earlierName = earlier.substring(1);
-            if (!earlierName.equals(name) && !earlierName.startsWith(name + "|")) {
+            boolean isReplaced = earlier.startsWith(name, 1)
+                    && (earlier.length() == rule.length() || earlier.charAt(rule.length()) == '|');
+            if (!isReplaced) {
                 next.add(earlier);
             }
         }

@@ -340,8 +340,7 @@ public final class Users {
                 throw CommandException.error("A user has no name of its own");
             }
             roomBytes -= AclUser.ownBytes(words.getFirst());
-            roomBytes -= with(words.subList(1, words.size()), initial(), table, roomBytes, Long.MAX_VALUE)
-                    .bytes();
+            roomBytes -= accountOf(words, table, roomBytes).bytes();
         }
     }
 
@@ -349,13 +348,25 @@ public final class Users {
         Map<String, Account> accounts = new TreeMap<>();
         for (var line : lines) {
             var name = line.getFirst();
-            if (accounts.put(name, with(line.subList(1, line.size()), initial(), table, Long.MAX_VALUE, Long.MAX_VALUE))
-                    != null) {
+            if (accounts.put(name, accountOf(line, table, Long.MAX_VALUE)) != null) {
                 throw CommandException.error("Duplicate user '" + name + "' found");
             }
         }
         accounts.putIfAbsent(DEFAULT, Account.OPEN);
         return accounts;
+    }
+
+    /// Parses a name and its rules. In a cluster, each change has the lines of all users, so unchanged ones are
+    /// skipped.
+    private Account accountOf(List<String> line, CommandTable table, long bytesMax) {
+        var rules = line.subList(1, line.size());
+        var user = users.get(line.getFirst());
+        var present = user == null ? null : user.account();
+        if (present != null && List.of(present.toString().split(" ")).equals(rules)) {
+            requireRoom(present.bytes(), bytesMax);
+            return present;
+        }
+        return with(rules, initial(), table, bytesMax, Long.MAX_VALUE);
     }
 
     /// The lines that would describe the users after a change, which the cluster has yet to agree on.
