@@ -561,6 +561,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.reply().release();
         replies.close();
         input.release();
+        reader.forget(); // a task may keep this object, and it is not charged any more
     }
 
     @Override
