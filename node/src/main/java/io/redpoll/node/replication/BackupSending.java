@@ -36,6 +36,9 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     /// minutes without a message.
     private static final long HEARTBEAT_NS = TimeUnit.SECONDS.toNanos(10);
 
+    /// How long the file keeps its disk space if the tool reads nothing.
+    private static final long UNREAD_NS_MAX = TimeUnit.MINUTES.toNanos(5);
+
     private final ShardMember member;
     private final MonotonicClock clock;
     private final ServerCallStreamObserver<BackupReply> down;
@@ -168,8 +171,15 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private void send(FileChannel file) throws IOException {
         long size = file.size();
         var buffer = ByteBuffer.allocate(PART_BYTES);
+        sentAtNs = clock.nowNs();
         for (long at = 0; at < size && !ended; ) {
             if (!down.isReady()) {
+                if (clock.nowNs() - sentAtNs > UNREAD_NS_MAX) {
+                    down.onError(Status.ABORTED
+                            .withDescription("cluster-cli does not read the file")
+                            .asRuntimeException());
+                    return;
+                }
                 clock.parkNs(this, PATIENCE_NS);
                 continue;
             }
@@ -178,6 +188,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                 throw new IOException("the file has become shorter");
             }
             at += length;
+            sentAtNs = clock.nowNs();
             down.onNext(BackupReply.newBuilder()
                     .setPart(FilePart.newBuilder()
                             .setBytes(ByteString.copyFrom(buffer.flip()))

@@ -182,6 +182,7 @@ final class RespReplica implements Replica {
                 return false;
             }
             synchronized (this) {
+                heardAtNs = home.time().nowNs();
                 stage = Stage.SEND_BULK;
                 push("$" + file.size() + "\r\n");
             }
@@ -310,6 +311,7 @@ final class RespReplica implements Replica {
         if (stage == Stage.ONLINE) {
             sendOn();
         } else {
+            heardAtNs = home.time().nowNs();
             LockSupport.unpark(thread);
         }
     }
@@ -363,12 +365,10 @@ final class RespReplica implements Replica {
         }
     }
 
-    /// Whether the replica has sent no acknowledgement for more than `seconds`. Always false for a client that does not
-    /// send one every second.
+    /// Whether the replica has read nothing of its file for more than `seconds`, or has sent no acknowledgement
+    /// afterwards. The latter applies only to a client that sends one every second.
     boolean isSilentFor(int seconds) {
-        return speaksPsync
-                && isOnline()
-                && acknowledged >= 0
+        return (stage == Stage.SEND_BULK || (speaksPsync && isOnline() && acknowledged >= 0))
                 && home.time().nowNs() - heardAtNs > TimeUnit.SECONDS.toNanos(seconds);
     }
 

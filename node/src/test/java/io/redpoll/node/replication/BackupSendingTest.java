@@ -24,6 +24,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class BackupSendingTest {
+    private static final BackupRequest PREPARE = BackupRequest.newBuilder()
+            .setPrepare(PrepareCut.getDefaultInstance())
+            .build();
+    private static final BackupRequest CUT =
+            BackupRequest.newBuilder().setCut(MakeCut.getDefaultInstance()).build();
+
     @TempDir
     Path directory;
 
@@ -36,12 +42,8 @@ class BackupSendingTest {
             assertEquals("OK", node.call("SET k v"));
             var sending =
                     new BackupSending(node.member, replies, () -> TimeUnit.MINUTES.toNanos(minutes.incrementAndGet()));
-            sending.onNext(BackupRequest.newBuilder()
-                    .setPrepare(PrepareCut.getDefaultInstance())
-                    .build());
-            sending.onNext(BackupRequest.newBuilder()
-                    .setCut(MakeCut.getDefaultInstance())
-                    .build());
+            sending.onNext(PREPARE);
+            sending.onNext(CUT);
             Await.until("the end of the file", () -> replies.completed);
         }
         assertTrue(replies.all.get(0).hasReady());
@@ -56,9 +58,7 @@ class BackupSendingTest {
         var replies = new Replies();
         try (var node = new TestNode(directory, Ports.take())) {
             var sending = new BackupSending(node.member, replies, MonotonicClock.SYSTEM);
-            sending.onNext(BackupRequest.newBuilder()
-                    .setPrepare(PrepareCut.getDefaultInstance())
-                    .build());
+            sending.onNext(PREPARE);
             Await.until("the backup is prepared", () -> !replies.all.isEmpty());
 
             assertTrue(node.member.data().saver().saveLast());
@@ -69,8 +69,25 @@ class BackupSendingTest {
         }
     }
 
+    @Test
+    void backupThatIsNotReadFails() {
+        var minutes = new AtomicLong();
+        var replies = new Replies();
+        replies.isReady = false;
+        try (var node = new TestNode(directory, Ports.take())) {
+            var sending =
+                    new BackupSending(node.member, replies, () -> TimeUnit.MINUTES.toNanos(minutes.incrementAndGet()));
+            sending.onNext(PREPARE);
+            sending.onNext(CUT);
+
+            Await.until("the backup fails", () -> replies.failure != null);
+            assertTrue(String.valueOf(replies.failure).contains("does not read"));
+        }
+    }
+
     private static final class Replies extends ServerCallStreamObserver<BackupReply> {
         final List<BackupReply> all = new CopyOnWriteArrayList<>();
+        volatile boolean isReady = true;
         volatile boolean completed;
         volatile @Nullable Throwable failure;
 
@@ -91,7 +108,7 @@ class BackupSendingTest {
 
         @Override
         public boolean isReady() {
-            return true;
+            return isReady;
         }
 
         @Override

@@ -20,12 +20,14 @@ import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,6 +87,22 @@ class ReplicaLimitsTest {
     }
 
     @Test
+    @Tag("slow")
+    void clientThatDoesNotReadItsFileIsDisconnected() throws Exception {
+        try (var node = TestServers.start("--repl-timeout", "1", "--rdbcompression", "no");
+                var client = new RespClient(node.port());
+                var stalled = new RespClient(node.port())) {
+            client.ask("SETRANGE large 30000000 x");
+            assertEquals("+OK", stalled.ask("REPLCONF rdb-only 1"));
+
+            stalled.send("SYNC");
+
+            Await.info(client, "stats", "sync_full:1");
+            Await.info(client, "replication", "connected_slaves:0");
+        }
+    }
+
+    @Test
     void replicationStreamsAreLimited() throws Exception {
         try (var node = TestServers.start();
                 var hostile = new TestPeer(node.port());
@@ -139,14 +157,22 @@ class ReplicaLimitsTest {
         }
     }
 
-    /// The prepared backup keeps the final snapshot waiting.
+    /// The file for a replica is a pipe that nobody empties. Like a stalled disk, it keeps the final snapshot
+    /// waiting.
     @Test
     void laterShutdownWithNosaveEndsTheWaitForTheFinalSnapshot(@TempDir Path directory) throws Exception {
-        try (var node = new NodeProcess(directory);
-                var tool = new TestPeer(node.port);
+        try (var node = new NodeProcess(directory, "--rdbcompression", "no");
+                var replica = new RespClient(node.port);
                 var first = new RespClient(node.port);
                 var second = new RespClient(node.port)) {
-            assertTrue(prepareBackup(tool));
+            first.ask("SETRANGE k 10000000 x");
+            var pipe = directory.resolve("temp-replica-" + node.pid() + ".rdb");
+            assertEquals(
+                    0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+            try (var reading = new RandomAccessFile(pipe.toFile(), "rw")) {
+                replica.send("SYNC");
+                reading.readFully(new byte[1000]);
+            }
             first.send("SHUTDOWN SAVE");
             Await.until("the node saves", () -> node.log().contains("Saving the final RDB snapshot"));
 
