@@ -3,6 +3,7 @@ package io.redpoll.node.tls;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
@@ -16,6 +17,7 @@ import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.proto.rpc.PeersGrpc;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
@@ -27,6 +29,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -128,6 +132,23 @@ class OutgoingHandshakeTest {
         }
         try (var server = serve("TLSv1.3", NAME_BYTES, OutgoingHandshakeTest::requestNewKeys)) {
             assertEquals("ERR after the handshake", failureOfCall(server));
+        }
+    }
+
+    @Test
+    void closeDoesNotWaitForAServerThatDoesNotRead() throws Exception {
+        var testEnded = new CompletableFuture<Boolean>();
+        try (var server = serve("TLSv1.3", NAME_BYTES, (_, _) -> testEnded.join());
+                var plain = new OutgoingSocket()) {
+            plain.connect(server.getLocalSocketAddress());
+            var streams = plain.encrypt(tls.context(), HOST, server.getLocalPort());
+            var writer = Thread.startVirtualThread(() ->
+                    assertThrows(IOException.class, () -> streams.out().write(new byte[32 << 20])));
+            Await.until("the socket is full", () -> writer.getState() == Thread.State.WAITING);
+
+            assertTimeoutPreemptively(Duration.ofSeconds(20), streams::close);
+        } finally {
+            testEnded.complete(true);
         }
     }
 

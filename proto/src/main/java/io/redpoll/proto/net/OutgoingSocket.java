@@ -24,17 +24,17 @@ public final class OutgoingSocket extends Socket {
     private boolean recordHasData;
 
     /// The data of a connection, with or without TLS. The timeout of the socket applies to `in`.
-    public record Streams(InputStream in, OutputStream out) implements Closeable {
-        /// Closes the socket, too.
+    public record Streams(InputStream in, OutputStream out, OutgoingSocket socket) implements Closeable {
+        /// Closes the socket without TLS's `close_notify`, which would block as long as the server does not read.
         @Override
         public void close() throws IOException {
-            out.close();
+            socket.close();
         }
     }
 
     /// The streams of the connected socket, without TLS.
     public Streams plain() throws IOException {
-        return new Streams(getInputStream(), getOutputStream());
+        return new Streams(getInputStream(), getOutputStream(), this);
     }
 
     /// Runs the handshake on the connected socket.
@@ -46,7 +46,7 @@ public final class OutgoingSocket extends Socket {
             encrypted.startHandshake();
             PostHandshakeLimit.requireHeap();
             encrypted.setEnabledProtocols(new String[0]); // refuses a renegotiation
-            return new Streams(new Decrypted(encrypted.getInputStream()), encrypted.getOutputStream());
+            return new Streams(new Decrypted(encrypted.getInputStream()), encrypted.getOutputStream(), this);
         } finally {
             isInHandshake = false;
             charge.release();
