@@ -1,7 +1,11 @@
 package io.redpoll.node.pubsub;
 
+import io.redpoll.node.command.Session;
 import io.redpoll.proto.bytes.Slice;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -10,20 +14,56 @@ import java.util.function.Consumer;
 /// When a key is matched against all prefixes, each byte of the key is compared only once, because the number of
 /// leading bytes that adjacent prefixes share is precomputed.
 final class Prefixes {
-    static final Prefixes NONE = new Prefixes(List.of());
+    static final Prefixes NONE = new Prefixes(List.of(), new int[0]);
+
+    private static final Comparator<Prefix> ORDER = Comparator.comparing(Prefix::bytes, Arrays::compareUnsigned);
 
     private final List<Prefix> sorted;
 
     /// How many bytes each prefix shares with the one before.
     private final int[] shared;
 
-    /// @param sorted the prefixes, sorted by their bytes and without duplicates
-    Prefixes(List<Prefix> sorted) {
+    private Prefixes(List<Prefix> sorted, int[] shared) {
         this.sorted = sorted;
-        this.shared = new int[sorted.size()];
-        for (int i = 1; i < shared.length; i++) {
-            shared[i] = Arrays.mismatch(sorted.get(i - 1).bytes(), sorted.get(i).bytes());
+        this.shared = shared;
+    }
+
+    /// Adds a session to a prefix, and returns the prefixes with that one. Compares only a few of them, because
+    /// they may be long.
+    Prefixes with(byte[] bytes, Session session) {
+        var added = new Prefix(bytes);
+        int found = Collections.binarySearch(sorted, added, ORDER);
+        (found < 0 ? added : sorted.get(found)).sessions().add(session);
+        if (found >= 0) {
+            return this;
         }
+        int at = -found - 1;
+        var next = new ArrayList<>(sorted);
+        next.add(at, added);
+        var nextShared = Arrays.copyOf(shared, next.size());
+        System.arraycopy(shared, at, nextShared, at + 1, shared.length - at);
+        for (int i = Math.max(at, 1); i <= at + 1 && i < next.size(); i++) {
+            nextShared[i] = Arrays.mismatch(next.get(i - 1).bytes(), next.get(i).bytes());
+        }
+        return new Prefixes(next, nextShared);
+    }
+
+    /// Removes a session from all prefixes, and returns those that still have one. Compares none of them.
+    Prefixes without(Session session) {
+        var next = new ArrayList<Prefix>();
+        var nextShared = new int[shared.length];
+        int sharedWithLast = 0;
+        for (int i = 0; i < shared.length; i++) {
+            var prefix = sorted.get(i);
+            prefix.sessions().remove(session);
+            sharedWithLast = Math.min(sharedWithLast, shared[i]);
+            if (!prefix.sessions().isEmpty()) {
+                nextShared[next.size()] = sharedWithLast;
+                next.add(prefix);
+                sharedWithLast = Integer.MAX_VALUE;
+            }
+        }
+        return new Prefixes(next, Arrays.copyOf(nextShared, next.size()));
     }
 
     List<Prefix> all() {

@@ -6,11 +6,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.process.MemoryCeiling;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +70,9 @@ public final class Tracking {
         }
         trackers.add(session);
         session.tracking(mode);
-        enter(session, mode.prefixes());
+        for (var prefix : mode.prefixes()) {
+            prefixes = prefixes.with(prefix, session);
+        }
         on = true;
     }
 
@@ -90,15 +88,6 @@ public final class Tracking {
                         .sum();
     }
 
-    private void enter(Session session, List<byte[]> wanted) {
-        var all = new TreeMap<byte[], Prefix>(Arrays::compareUnsigned);
-        prefixes.all().forEach(prefix -> all.put(prefix.bytes(), prefix));
-        for (var bytes : wanted) {
-            all.computeIfAbsent(bytes, Prefix::new).sessions().add(session);
-        }
-        prefixes = new Prefixes(List.copyOf(all.values()));
-    }
-
     /// Switches tracking off for a session. Must be called on the session's event loop. Keys that the session may
     /// have cached stay in the table until they change, or until no client uses tracking any more.
     public synchronized void end(Session session) {
@@ -107,14 +96,7 @@ public final class Tracking {
         if (!trackers.remove(session)) {
             return;
         }
-        var left = new ArrayList<Prefix>();
-        for (var prefix : prefixes.all()) {
-            prefix.sessions().remove(session);
-            if (!prefix.sessions().isEmpty()) {
-                left.add(prefix);
-            }
-        }
-        prefixes = new Prefixes(List.copyOf(left));
+        prefixes = prefixes.without(session);
         if (trackers.isEmpty()) {
             on = false;
             clear();
