@@ -15,9 +15,6 @@ public final class AclUser implements User {
     private static final int REMOVED_NAME_LENGTH_MAX = 256;
     private static final int REMOVED_BYTES_MAX = 1024;
 
-    private static final CommandException TOO_MANY_COMPARISONS =
-            CommandException.error("Too many keys or channels to compare with the ACL patterns of this user");
-
     private final AclLog log;
     private volatile String name;
     private volatile Account account;
@@ -101,7 +98,7 @@ public final class AclUser implements User {
             return null;
         }
         if (matcher.isExhausted()) {
-            return TOO_MANY_COMPARISONS;
+            return CommandException.error("Too many keys or channels to compare with the ACL patterns of this user");
         }
         log.denied(
                 denial,
