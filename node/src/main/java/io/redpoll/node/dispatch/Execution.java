@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 /// Whatever the command changed is in the journal when [#run] ends, even if the command fails: the append-only file and
 /// the replicas never differ from this node. Each thread that runs commands has one instance.
 final class Execution implements KeyChangeListener {
+    /// A longer write moves to a worker thread, because its bytes are copied several times.
+    private static final int WRITE_ON_LOOP_BYTES_MAX = 32 << 20;
+
     private static final Logger LOG = Logger.getLogger(Execution.class.getName());
 
     /// A transaction or script that adds less data is not stopped half-way because others have filled the process.
@@ -161,6 +164,12 @@ final class Execution implements KeyChangeListener {
         try {
             if (command.isWrite && access.keys().isSnapshotRunning() && command.mayMoveToWorker()) {
                 expectCopies(call);
+            }
+            if (length > WRITE_ON_LOOP_BYTES_MAX
+                    && command.isWrite
+                    && command.mayMoveToWorker()
+                    && !command.has(Flag.BLOCKING)) {
+                call.expectBytes(length);
             }
             if (notifications.isOn()) {
                 expectEvents(call);
