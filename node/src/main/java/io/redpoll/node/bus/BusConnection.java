@@ -51,7 +51,9 @@ final class BusConnection {
 
     private final HeapAccount heap = HeapBudget.COMMANDS.open();
     private final EventLoop loop = PeerChannels.nextLoop();
-    private final NodeEntry node;
+    private final String host;
+    private final int port;
+    private final int peerPort;
     private final PeerChannels peers;
     private final ScheduledExecutorService thread;
     private final LongAdder dropped;
@@ -66,14 +68,18 @@ final class BusConnection {
 
     private volatile boolean isConnected;
 
+    /// Set at once, so that tasks which are queued already open no channel.
+    private volatile boolean closed;
+
     private @Nullable ManagedChannel channel;
     private @Nullable Stream stream;
     private int messagesInGroup;
     private boolean awaitsLoop;
-    private boolean closed;
 
     BusConnection(NodeEntry node, PeerChannels peers, ScheduledExecutorService thread, LongAdder dropped) {
-        this.node = node;
+        this.host = node.getHost(); // the whole entry may be large
+        this.port = node.getPort();
+        this.peerPort = node.getPeerPort();
         this.peers = peers;
         this.thread = thread;
         this.dropped = dropped;
@@ -105,7 +111,7 @@ final class BusConnection {
     private void warn(String reason) {
         if (!hasWarned.get() && hasWarned.compareAndSet(false, true)) {
             LOG.log(Level.WARNING, "Pub/sub messages do not reach {0}:{1}: {2}", new Object[] {
-                node.getHost(), Integer.toString(node.getPort()), reason
+                host, Integer.toString(port), reason
             });
         }
     }
@@ -130,7 +136,7 @@ final class BusConnection {
             retryLater();
             return;
         }
-        var opened = peers.to(node)
+        var opened = peers.to(host, peerPort)
                 .eventLoopGroup(loop)
                 .directExecutor()
                 .disableRetry() // gRPC would keep the messages until the stream's only reply
@@ -165,9 +171,7 @@ final class BusConnection {
             }
         }
         if (hasWarned.compareAndSet(true, false)) {
-            LOG.log(Level.INFO, "Pub/sub messages reach {0}:{1} again", new Object[] {
-                node.getHost(), Integer.toString(node.getPort())
-            });
+            LOG.log(Level.INFO, "Pub/sub messages reach {0}:{1} again", new Object[] {host, Integer.toString(port)});
         }
     }
 
@@ -216,8 +220,8 @@ final class BusConnection {
     }
 
     void close() {
+        closed = true;
         onThread(() -> {
-            closed = true;
             disconnect();
             outbox.close();
         });
