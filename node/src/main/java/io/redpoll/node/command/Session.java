@@ -446,6 +446,11 @@ public final class Session {
         }
     }
 
+    /// Whether a reply in the buffer depends on data.
+    public boolean hasReplyAboutData() {
+        return dataSeenIn != NOTHING_SEEN && reply.size() > 0;
+    }
+
     /// Notes that the next reply contains messages of channels or invalidations. On the session's event loop.
     void sawMessages() {
         hasMessages = true;

@@ -113,6 +113,10 @@ public final class RespReplicas implements AutoCloseable {
         if (all().size() >= Feeds.REPLICAS_MAX) {
             throw CommandException.error(Feeds.TOO_MANY);
         }
+        if (session.hasReplyAboutData()) {
+            // It may have to wait for replicas or the disk, and the stream cannot wait behind it.
+            throw CommandException.error("SYNC and PSYNC are invalid with pending output");
+        }
         var before = session.reply().take();
         if (before != null) {
             session.connection().push(before, () -> {});

@@ -128,6 +128,19 @@ class StrictModeTest {
     }
 
     @Test
+    void syncDoesNotReleaseRepliesOfEarlierCommands() {
+        try (var client = new TestClient(master.port)) {
+            client.send("SET key value", "SYNC");
+            replica.awaitWrite("value");
+            assertNoReply(client);
+
+            replica.confirmUntil("the write is acknowledged", client::hasReply);
+            assertEquals("OK", client.read());
+            assertEquals("ERR SYNC and PSYNC are invalid with pending output", client.read());
+        }
+    }
+
+    @Test
     void clientStrictOffDoesNotReleaseRepliesOfEarlierCommands() {
         try (var client = new TestClient(master.port);
                 var later = new TestClient(master.port)) {
