@@ -49,10 +49,12 @@ final class PatternMatcher {
     /// Begins the check of a command that has not run yet. A match may then throw as [Call#expect(long)] does.
     static PatternMatcher begin(Call call) {
         var matcher = begin();
-        if (call.session().isOffloaded()) {
+        var session = call.session();
+        if (session.isOffloaded()) {
             matcher.workMax = OFFLOADED_WORK_MAX;
         } else if (call.command().mayMoveToWorker() && !call.command().has(Flag.BLOCKING)) {
-            matcher.movable = call;
+            // A worker thread does not apply the rules for subscribers and monitors, which follow this check.
+            matcher.movable = session.isSubscriber() || session.isMonitor() ? null : call;
         }
         return matcher;
     }

@@ -1,6 +1,7 @@
 package io.redpoll.node.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
@@ -26,6 +27,19 @@ class AclWorkTest {
                     "-ERR Too many keys or channels to compare with the ACL patterns of this user",
                     client.ask("SUBSCRIBE" + " tenant:999:a".repeat(10_000)));
             assertEquals("[$subscribe, $tenant:999:a, :1]", client.ask("SUBSCRIBE tenant:999:a"));
+        }
+    }
+
+    @Test
+    void slowCheckDoesNotLetASubscriberRunOtherCommands() throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port())) {
+            assertEquals("+OK", client.ask("ACL SETUSER default resetkeys" + PATTERNS.replace('&', '~')));
+            client.ask("SUBSCRIBE channel");
+
+            var reply = client.ask("DEL" + " tenant:999:a".repeat(100));
+
+            assertTrue(reply.startsWith("-ERR Can't execute 'del'"), reply);
         }
     }
 
