@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// As in Redis, the thread that changed the key serves them, after its current command or transaction and before the
 /// next. Keys are served in the order in which they became ready, and the clients of a key in the order in which they
-/// blocked. Their commands may make further keys ready.
+/// blocked. Their commands may make further keys ready. A client with many keys may be [served
+/// later][KeyWait#foundNothing()].
 ///
 /// Each client is served under the lock of the key's slot, which has been held since the change. If a command needs
 /// another slot as well (BLMOVE to another list, with cluster mode off), the thread releases its locks and takes all

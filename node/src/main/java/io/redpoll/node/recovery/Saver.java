@@ -443,7 +443,7 @@ public final class Saver implements AutoCloseable {
 
     /// Like [#write(Contents, Runnable, BooleanSupplier)], for a caller that chooses the moment itself.
     ///
-    /// @param readiness called once no other snapshot is being made
+    /// @param readiness polled as soon as no other snapshot is being made
     public @Nullable FileChannel write(
             Contents contents, Readiness readiness, Runnable atTheCut, BooleanSupplier givenUp)
             throws IOException, InterruptedException {
