@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -49,6 +50,8 @@ public final class UserChanges {
     private final Cluster cluster;
 
     private final AtomicBoolean isPublishing = new AtomicBoolean();
+    private final AtomicReference<CompletableFuture<@Nullable String>> lastChange =
+            new AtomicReference<>(CompletableFuture.<@Nullable String>completedFuture(null));
 
     /// The cluster's users, as far as this node knows.
     private volatile ClusterUsers agreed = ClusterUsers.getDefaultInstance();
@@ -181,7 +184,34 @@ public final class UserChanges {
         if (!call.mayWait()) {
             throw CommandException.error("The users of a cluster cannot be changed in a transaction");
         }
-        PendingOutcome.await(call, users.bytes(), change, success); // a proposal has the text of all users
+        PendingOutcome.await(
+                call, users.bytes(), () -> inTurn(change), success); // a proposal has the text of all users
+    }
+
+    /// Runs a change after the earlier ones of this node, because only one of several concurrent proposals can win.
+    /// If the sentinels do not answer, the changes that wait fail, too.
+    private CompletableFuture<@Nullable String> inTurn(Supplier<CompletableFuture<@Nullable String>> change) {
+        var outcome = new CompletableFuture<@Nullable String>();
+        var previous = lastChange.getAndSet(outcome);
+        var turn = previous.isDone() ? CompletableFuture.<@Nullable String>completedFuture(null) : previous;
+        var _ = turn.thenCompose(_ -> withRefusal(change)).whenComplete((refusal, failure) -> {
+            if (failure == null) {
+                outcome.complete(refusal);
+            } else {
+                outcome.completeExceptionally(failure);
+            }
+        });
+        return outcome;
+    }
+
+    /// Turns an invalid change into a refusal.
+    private static CompletableFuture<@Nullable String> withRefusal(
+            Supplier<CompletableFuture<@Nullable String>> change) {
+        try {
+            return change.get();
+        } catch (CommandException invalid) {
+            return CompletableFuture.<@Nullable String>completedFuture(invalid.reason());
+        }
     }
 
     /// Rules that repeat the user's last change have no effect. Cluster clients send ACL SETUSER to every node, and
@@ -251,11 +281,7 @@ public final class UserChanges {
             if (agreed.getVersion() == before.getVersion() || conflicts == CONFLICTS_MAX) {
                 return CompletableFuture.<@Nullable String>completedFuture(reply.getReason());
             }
-            try {
-                return agree(table, conflicts + 1, derivation);
-            } catch (CommandException invalidNow) {
-                return CompletableFuture.<@Nullable String>completedFuture(invalidNow.reason());
-            }
+            return withRefusal(() -> agree(table, conflicts + 1, derivation));
         });
     }
 
