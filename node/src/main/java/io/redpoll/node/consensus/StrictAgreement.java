@@ -6,6 +6,7 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.time.MonotonicClock;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +94,7 @@ public final class StrictAgreement {
     /// @param request the default instance if no sentinel has elected this node
     synchronized void obey(AgreeRequest request) {
         obeyed = request;
-        counted = Set.copyOf(request.getNodesList());
+        counted = new HashSet<>(request.getNodesList()); // Set.copyOf is slow for equal hash codes
         reliedOn = reliedOn(request.getStrictReplicas());
         barrier = null;
     }

@@ -93,7 +93,7 @@ record VoterChange(ShardEntry.Builder shard) {
             shard.setVotersVersion(Math.max(shard.getVotersVersion() + 1, report.getNextVersion()));
             return List.of();
         }
-        var holders = Set.copyOf(report.getHoldersList());
+        var holders = new HashSet<>(report.getHoldersList()); // Set.copyOf is slow for equal hash codes
         if (!holders.contains(shard.getMaster())) {
             return List.of();
         }
