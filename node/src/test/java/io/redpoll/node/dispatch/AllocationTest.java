@@ -23,8 +23,11 @@ import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
+import io.redpoll.testing.RespCommands;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -84,19 +87,9 @@ class AllocationTest {
 
     /// Heap bytes that this thread allocates for many batches of the command, after a warm-up.
     private long bytesFor(String command, String arguments) {
-        var text = new StringBuilder();
-        for (int i = 0; i < BATCH; i++) {
-            var words = (command + " key:" + i + arguments).split(" ", -1);
-            text.append('*').append(words.length).append("\r\n");
-            for (var word : words) {
-                text.append('$')
-                        .append(word.length())
-                        .append("\r\n")
-                        .append(word)
-                        .append("\r\n");
-            }
-        }
-        var bytes = Slice.of(text.toString());
+        var commands = new String[BATCH];
+        Arrays.setAll(commands, i -> command + " key:" + i + arguments);
+        var bytes = Slice.of(new String(RespCommands.encode(commands), StandardCharsets.ISO_8859_1));
         run(bytes, WARM_ROUNDS);
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long least = Long.MAX_VALUE;

@@ -9,9 +9,9 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.RespCommands;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -27,23 +27,6 @@ class AofUpgradeTest {
         return TestServers.start("--dir", directory.toString(), "--save", "", "--appendonly", appendOnly);
     }
 
-    /// Commands in the format of an append-only file. Their arguments are separated by blanks.
-    private static byte[] commands(String... commands) {
-        var text = new StringBuilder();
-        for (var command : commands) {
-            var words = command.split(" ", -1);
-            text.append('*').append(words.length).append("\r\n");
-            for (var word : words) {
-                text.append('$')
-                        .append(word.length())
-                        .append("\r\n")
-                        .append(word)
-                        .append("\r\n");
-            }
-        }
-        return text.toString().getBytes(StandardCharsets.ISO_8859_1);
-    }
-
     private void assertHolds(String command, String reply) throws IOException {
         for (int start = 0; start < 2; start++) {
             try (var node = node("yes");
@@ -57,7 +40,7 @@ class AofUpgradeTest {
     void theFileOfRedis6IsTakenOver() throws IOException {
         Files.write(
                 directory.resolve("appendonly.aof"),
-                commands(
+                RespCommands.encode(
                         "SELECT 0",
                         "SET counter 1",
                         "EVAL return(redis.call('incrby',KEYS[1],ARGV[1])) 1 counter 5",
@@ -73,7 +56,8 @@ class AofUpgradeTest {
 
     @Test
     void lsetOfRedis8UsesTheLow32BitsOfItsIndex() throws IOException {
-        Files.write(directory.resolve("appendonly.aof"), commands("RPUSH list a b c", "LSET list 4294967297 x"));
+        Files.write(
+                directory.resolve("appendonly.aof"), RespCommands.encode("RPUSH list a b c", "LSET list 4294967297 x"));
         assertHolds("LRANGE list 0 -1", "[$a, $x, $c]");
     }
 
@@ -82,7 +66,7 @@ class AofUpgradeTest {
     void entriesOfIdempotentProducersAreTakenOver() throws IOException {
         Files.write(
                 directory.resolve("appendonly.aof"),
-                commands(
+                RespCommands.encode(
                         "SELECT 0",
                         "XADD s IDMP p a 1-1 f v",
                         "XADD s IDMP p a * f v",
@@ -97,7 +81,7 @@ class AofUpgradeTest {
     void expiredIdsOfProducersAreNotLoaded() throws IOException {
         Files.write(
                 directory.resolve("appendonly.aof"),
-                commands(
+                RespCommands.encode(
                         "SELECT 0",
                         "XADD s 1-1 f v",
                         "XADD s 99999999999999-1 f v",
@@ -121,9 +105,9 @@ class AofUpgradeTest {
         var file = new ByteArrayOutputStream();
         file.write(Files.readAllBytes(directory.resolve("dump.rdb")));
         file.write(
-                commands("SELECT 0", "APPEND old s", "APPEND old t"),
+                RespCommands.encode("SELECT 0", "APPEND old s", "APPEND old t"),
                 0,
-                commands("SELECT 0", "APPEND old s").length + 9);
+                RespCommands.encode("SELECT 0", "APPEND old s").length + 9);
         Files.write(directory.resolve("appendonly.aof"), file.toByteArray());
         assertHolds("GET old", "$values");
     }
@@ -150,10 +134,10 @@ class AofUpgradeTest {
 
     @Test
     void anUnknownCommandIsNamedWithItsPlace() throws IOException {
-        var before = commands("SELECT 0", "SET a 1");
+        var before = RespCommands.encode("SELECT 0", "SET a 1");
         var file = new ByteArrayOutputStream();
         file.write(before);
-        file.write(commands("JSON.SET a $ 1"));
+        file.write(RespCommands.encode("JSON.SET a $ 1"));
         Files.write(directory.resolve("appendonly.aof"), file.toByteArray());
         var error = assertThrows(IOException.class, () -> start(directory));
         assertTrue(

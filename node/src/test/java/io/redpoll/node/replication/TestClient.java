@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.testing.RespCommands;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -33,20 +34,8 @@ final class TestClient implements AutoCloseable {
 
     /// Sends commands in one write.
     void send(String... commands) {
-        var text = new StringBuilder();
-        for (var command : commands) {
-            var words = command.split(" ", -1);
-            text.append('*').append(words.length).append("\r\n");
-            for (var word : words) {
-                text.append('$')
-                        .append(word.length())
-                        .append("\r\n")
-                        .append(word)
-                        .append("\r\n");
-            }
-        }
         try {
-            socket.getOutputStream().write(text.toString().getBytes(StandardCharsets.ISO_8859_1));
+            socket.getOutputStream().write(RespCommands.encode(commands));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
