@@ -30,7 +30,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -243,17 +242,13 @@ public final class ControlPlane implements AutoCloseable {
         if (hasNews.getAndSet(true)) {
             return;
         }
-        try {
-            channels.loop().execute(() -> {
-                var planned = next;
-                long restNs = Math.max(0, restUntilNs - clock.nowNs());
-                if (planned != null && planned.getDelay(TimeUnit.NANOSECONDS) > restNs && planned.cancel(false)) {
-                    next = channels.loop().schedule(this::tick, restNs, TimeUnit.NANOSECONDS);
-                }
-            });
-        } catch (RejectedExecutionException closing) {
-            // The group is still applying entries while everything is being closed.
-        }
+        channels.loop().execute(() -> {
+            var planned = next;
+            long restNs = Math.max(0, restUntilNs - clock.nowNs());
+            if (planned != null && planned.getDelay(TimeUnit.NANOSECONDS) > restNs && planned.cancel(false)) {
+                next = channels.loop().schedule(this::tick, restNs, TimeUnit.NANOSECONDS);
+            }
+        });
     }
 
     private AdviceReply advice() {

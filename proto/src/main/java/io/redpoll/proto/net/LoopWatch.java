@@ -35,10 +35,14 @@ public final class LoopWatch {
         this.halfBeganNs = clock.nowNs();
     }
 
-    /// Adds loops to be checked, and forgets those that have ended.
+    /// Adds loops that are not checked yet, and forgets those that have ended.
     public void add(Iterable<? extends Executor> more) {
         loops.removeIf(loop -> loop.executor instanceof ExecutorService service && service.isShutdown());
-        more.forEach(loop -> loops.add(new Loop(loop)));
+        for (Executor added : more) {
+            if (loops.stream().noneMatch(loop -> loop.executor.equals(added))) {
+                loops.add(new Loop(added));
+            }
+        }
     }
 
     /// Submits an empty task to each loop, unless its previous task is still waiting.

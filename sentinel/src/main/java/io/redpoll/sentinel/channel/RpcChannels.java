@@ -9,7 +9,6 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -97,15 +96,18 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private static final Class<? extends Channel> SOCKET =
             Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class;
 
+    /// Never stops. gRPC needs it to end a call, even after the channel has terminated, and a blocking caller would
+    /// otherwise wait for ever.
+    private static final EventLoop LOOP = EventLoops.make(
+                    1, Thread.ofPlatform().name("watch").daemon().factory())
+            .next();
+
     private final Supplier<SentinelEntry> self;
     private final PeerChannels peers;
     private final Logins logins;
     private final TlsContext tls;
-    private final EventLoopGroup loops =
-            EventLoops.make(1, Thread.ofPlatform().name("watch").factory());
-    private final EventLoop loop = loops.next();
     private final Bootstrap toClientSide = new Bootstrap()
-            .group(loops)
+            .group(LOOP)
             .channel(SOCKET)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
             .option(ChannelOption.TCP_NODELAY, true);
@@ -159,7 +161,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// The thread of all probes.
     public EventLoop loop() {
-        return loop;
+        return LOOP;
     }
 
     /// The shard service of a node of this shard, with a time limit for each call.
@@ -384,10 +386,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private void onLoop(Runnable task) {
-        if (loop.inEventLoop()) {
+        if (LOOP.inEventLoop()) {
             task.run();
         } else {
-            loop.execute(task);
+            LOOP.execute(task);
         }
     }
 
@@ -416,6 +418,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     return new Open(login, open(host, port, login), System.nanoTime());
                 })
                 .channel();
+        if (isClosed) {
+            return channel.shutdownNow();
+        }
         retryNow(channel);
         return channel;
     }
@@ -460,7 +465,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
         var channel = peers.as(login)
                 .to(host, port)
                 .executor(threads)
-                .eventLoopGroup(loops)
+                .eventLoopGroup(LOOP)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX);
         if (Epoll.isAvailable()) {
@@ -493,6 +498,5 @@ public final class RpcChannels implements Probes, AutoCloseable {
         isClosed = true;
         byAddress.values().forEach(open -> open.channel().shutdownNow());
         threads.shutdownNow();
-        loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 }
