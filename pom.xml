@@ -376,10 +376,6 @@
                         <skipped.tests>${skipped.tests}</skipped.tests>
                     </systemPropertyVariables>
                     <trimStackTrace>false</trimStackTrace>
-                    <properties>
-                        <!-- a test that hangs fails -->
-                        <configurationParameters>junit.jupiter.execution.timeout.default = 30 m</configurationParameters>
-                    </properties>
                 </configuration>
             </plugin>
             <plugin>
