@@ -52,7 +52,7 @@ public final class Main {
     /// @param arguments `[file] [-] [--name value …]`; the hyphen reads directives from the standard input
     public static void main(String[] arguments) {
         DnsCacheSettings.forgetUnknownNames();
-        Cores.limitBufferPools();
+        Cores.limitPools();
         try {
             var words = List.of(arguments);
             if (!words.isEmpty() && INFORMATION.containsKey(words.getFirst())) {

@@ -224,7 +224,7 @@ public final class Sentinel implements AutoCloseable {
 
     public static void main(String[] arguments) {
         DnsCacheSettings.forgetUnknownNames();
-        Cores.limitBufferPools();
+        Cores.limitPools();
         if (arguments.length > 0 && INFORMATION.containsKey(arguments[0])) {
             System.out.println(INFORMATION.get(arguments[0]));
             return;
