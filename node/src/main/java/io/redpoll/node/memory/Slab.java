@@ -90,6 +90,12 @@ public final class Slab {
         spans.discardEmptyRegions();
     }
 
+    /// Returns free pages of regions that an evacuation could not empty. These regions lose their huge pages, so
+    /// this is only for a process that is short of memory.
+    public void discardFreeSpans() {
+        spans.discardFreeSpans();
+    }
+
     /// A number that grows at the beginning and at the end of each evacuation, so it is odd during one.
     int phase() {
         return phase.get();

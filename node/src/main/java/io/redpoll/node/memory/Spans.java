@@ -23,6 +23,9 @@ final class Spans {
     private static final int ALL_FREE = -1;
     private static final int WARM_REGIONS_MAX = 8;
 
+    /// Limits the time for which [#discardFreeSpans()] holds the monitor.
+    private static final int SPARSE_REGIONS_MAX = 32;
+
     /// With less room, a large span gets small pages. Otherwise one block of each size would make 80 MB resident.
     private static final long HUGE_PAGE_ROOM_BYTES_MIN = 96 << 20;
 
@@ -120,6 +123,22 @@ final class Spans {
     synchronized void discardEmptyRegions() {
         warm.forEach(this::discard);
         warm.clear();
+    }
+
+    /// Returns the pages of the free spans in mostly free regions to the system. They still count as reserved.
+    synchronized void discardFreeSpans() {
+        broken.reversed().stream()
+                .filter(region -> Integer.bitCount(free[region]) >= OF_REGION / 2)
+                .filter(region -> !Swap.PROCESS.contains(space.regionAt(region)))
+                .limit(SPARSE_REGIONS_MAX)
+                .forEach(this::discardFreeSpans);
+    }
+
+    private void discardFreeSpans(int region) {
+        space.allowHugePage(space.regionAt(region), false); // otherwise the kernel would fill the gaps again
+        for (int spans = free[region]; spans != 0; spans &= spans - 1) {
+            space.discard(address(region, Integer.numberOfTrailingZeros(spans)), SMALL_BYTES);
+        }
     }
 
     private void discard(int region) {

@@ -236,6 +236,9 @@ public final class Defragmenter implements AutoCloseable {
                 }
             }
             slab.discardEmptyRegions();
+            if (!worthwhile && isUrgent) {
+                slab.discardFreeSpans();
+            }
             if (!worthwhile) {
                 periods = Math.min(periods * 2, PERIODS_MAX);
             }

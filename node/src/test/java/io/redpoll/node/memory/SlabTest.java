@@ -102,6 +102,27 @@ class SlabTest {
     }
 
     @Test
+    void freeSpansGoBackToTheSystemWhileABlockKeepsTheirRegion() {
+        var cache = slab.cache();
+        var blocks = new ArrayList<Block>();
+        for (int i = 0; i < 1_000; i++) {
+            blocks.add(Block.of(cache, 1 << 10, 7));
+        }
+        var kept = blocks.removeFirst();
+        blocks.forEach(block -> block.free(cache));
+        cache.releaseCachedBlocks();
+
+        slab.discardFreeSpans();
+        long filled = blocks.stream()
+                .filter(block -> Memory.getLongUnchecked(block.address() + Long.BYTES) != 0)
+                .count();
+        assertTrue(filled << 10 <= 2 * Spans.SMALL_BYTES, filled + " freed blocks still have their pages");
+        kept.free(cache);
+        Block.of(cache, 2 << 10, 9).free(cache);
+        cache.close();
+    }
+
+    @Test
     void largePiecesAreCountedAndReused() {
         var cache = slab.cache();
         long first = cache.allocate(1_000_000);
