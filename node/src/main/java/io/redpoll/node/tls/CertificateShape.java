@@ -4,6 +4,7 @@ import io.redpoll.proto.net.IndefiniteLengths;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /// Limits the depth and the number of the DER elements in a certificate (X.690), without parsing their values.
 ///
@@ -28,7 +29,14 @@ final class CertificateShape {
     /// A real certificate has up to three, and some more if it lists the capabilities of S/MIME.
     private static final int NESTING_ALGORITHMS_MAX = 8;
 
+    /// The limit for an attribute of a name that is not ASCII. The JDK needs quadratic time to change the case of a
+    /// Greek sigma. RFC 5280 allows 64 characters for most attributes, and 128 for a locality.
+    private static final int ATTRIBUTE_BYTES_MAX = 256;
+
     private static final int OCTET_STRING = 0x04;
+    private static final int OBJECT_IDENTIFIER = 0x06;
+    private static final int UTF8_STRING = 0x0c;
+    private static final int PRINTABLE_STRING = 0x13;
     private static final int SEQUENCE = 0x30;
     private static final int CONSTRUCTED = 0x20;
     private static final int CONTEXT_SPECIFIC = 0x80;
@@ -65,6 +73,7 @@ final class CertificateShape {
 
     private void checkElements(int start, int end, int depth, int depthMax) throws CertificateException {
         int at = start;
+        int previousTag = 0;
         while (end - at >= 2) {
             int tag = encoded[at++] & 0xff;
             long length = encoded[at++] & 0xff;
@@ -91,8 +100,18 @@ final class CertificateShape {
             if (++elementCount > ELEMENTS_MAX) {
                 throw new CertificateException("the certificate has more than " + ELEMENTS_MAX + " elements");
             }
+            if (previousTag == OBJECT_IDENTIFIER && (tag == UTF8_STRING || tag == PRINTABLE_STRING)) {
+                checkAttribute(at, at + (int) length);
+            }
+            previousTag = tag;
             checkContent(tag, at, at + (int) length, depth, depthMax);
             at += (int) length;
+        }
+    }
+
+    private void checkAttribute(int start, int end) throws CertificateException {
+        if (end - start > ATTRIBUTE_BYTES_MAX && IntStream.range(start, end).anyMatch(at -> encoded[at] < 0)) {
+            throw new CertificateException("a name in the certificate is too long");
         }
     }
 

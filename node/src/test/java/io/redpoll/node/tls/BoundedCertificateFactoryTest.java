@@ -91,6 +91,22 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
+    void longNamesThatAreNotAsciiAreRefused() throws CertificateException {
+        var sigma = "cea3";
+        parse(certificate(ED25519, KEY, directoryName(sigma.repeat(128))));
+        parse(certificate(ED25519, KEY, directoryName("61".repeat(1_000))));
+
+        assertRefused(
+                "a name in the certificate is too long",
+                certificate(ED25519, KEY, directoryName("31".repeat(255) + sigma)));
+    }
+
+    private static String directoryName(String commonName) {
+        var name = der("30", der("31", der("30", "0603550403" + der("0c", commonName))));
+        return der("30", "0603551d11" + der("04", der("30", der("a4", name))));
+    }
+
+    @Test
     void otherEncodingsHideNothing() {
         var large = Base64.getMimeEncoder().encodeToString(certificate(ED25519, KEY, names(2_000)));
         var pem = "-----BEGIN CERTIFICATE-----\n" + large + "\n-----END CERTIFICATE-----\n";
