@@ -56,6 +56,9 @@ final class BlockedClientWaker {
     private final Slice key = new Slice();
     private boolean found;
 
+    /// Whether the held locks were taken while clients could write.
+    private boolean mayWrite;
+
     BlockedClientWaker(
             DispatchContext shared,
             DispatchControl control,
@@ -83,6 +86,7 @@ final class BlockedClientWaker {
     /// Serves the clients that are blocked on ready keys. On entry, this thread holds either the locks of the command
     /// that made the keys ready, or no locks. On return, it may hold other locks.
     void serve(long nowMs) {
+        mayWrite = !state.is(ServingState.FOLLOWER | ServingState.LOADING);
         for (var queue = ready.poll(); queue != null; queue = ready.poll()) {
             pointAt(queue);
             for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
@@ -118,6 +122,9 @@ final class BlockedClientWaker {
             }
             type = type(queue.db, nowMs);
         }
+        if (wait.command().isWrite && !mayWrite) {
+            return true; // it is served when writes are no longer stopped
+        }
         if (type == wait.awaited().type()) {
             serve(wait, nowMs);
         } else if (fails) {
@@ -151,7 +158,7 @@ final class BlockedClientWaker {
     /// Releases the held locks and takes the locks that a blocked client's command needs.
     ///
     /// @return false, with no lock held, if the clients of this key cannot be served now: they are served when the
-    ///     slow command that holds a lock ends, or when writes are no longer stopped
+    ///     slow command that holds a lock ends
     private boolean hold(KeyWait wait, KeyWaits.Queue queue) {
         held.begin();
         held.add(key.slot());
@@ -162,12 +169,7 @@ final class BlockedClientWaker {
             longCommands.whenOneEnds(waits.postpone(queue));
             return false;
         }
-        boolean isStopped = (state.restrictions() & Admission.STOPS_CHANGES) != 0
-                || state.slots().isFrozen(key.slot());
-        if (wait.command().isWrite && isStopped) {
-            held.release();
-            return false;
-        }
+        mayWrite = !state.is(Admission.STOPS_CHANGES) && !state.slots().isFrozen(key.slot());
         return true;
     }
 

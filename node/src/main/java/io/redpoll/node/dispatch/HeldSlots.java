@@ -193,6 +193,10 @@ final class HeldSlots {
         return all;
     }
 
+    boolean holdsAny() {
+        return all || single != NONE || lockedCount > 0;
+    }
+
     boolean holds(int slot) {
         if (all || single == slot) {
             return true;

@@ -136,7 +136,8 @@ final class Route {
     /// Like [#check(int, Command, Session, ServingState)], for a client that waits for keys. If it was admitted by
     /// ASKING, it may continue to wait.
     static @Nullable CommandException checkWaiting(int slot, Command command, Session session, ServingState state) {
-        return state.slots().isArriving(slot) ? null : check(slot, command, session, state);
+        var slots = state.slots();
+        return slots.isArriving(slot) && slots.isMaster() ? null : check(slot, command, session, state);
     }
 
     /// Routes a command on a slot whose keys are moving, depending on which of its keys are here. The slot's lock

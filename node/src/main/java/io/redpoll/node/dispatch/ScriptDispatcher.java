@@ -59,6 +59,9 @@ final class ScriptDispatcher implements ScriptCalls {
     private boolean isPropagated;
     private int clusterSlot;
 
+    /// Set if writes were stopped before the script had their locks. It lasts until the script ends.
+    private @Nullable CommandException refusalOfWrites;
+
     ScriptDispatcher(Dispatcher dispatcher, CommandTimer timer, DispatchContext shared, Access access, HeldSlots held) {
         this.dispatcher = dispatcher;
         this.timer = timer;
@@ -79,6 +82,7 @@ final class ScriptDispatcher implements ScriptCalls {
         hasRoom = enoughMemory;
         startedNs = timer.sinceNs();
         restrictions = newOuter.session().caller() == Caller.MASTER ? 0 : state.restrictions();
+        refusalOfWrites = null;
         written = false;
         published = false;
         within = true;
@@ -179,7 +183,15 @@ final class ScriptDispatcher implements ScriptCalls {
             timer.refused(command);
             throw forbidden;
         }
+        boolean hadLock = held.holdsAny();
         requireLocks(command, current);
+        if (!hadLock && held.holdsAny()) {
+            checkAfterFirstLock();
+        }
+        if (command.isWrite && refusalOfWrites != null) {
+            timer.refused(command);
+            throw refusalOfWrites;
+        }
         dispatcher.runInScript(session, command, current, Dispatcher.slotOf(command, current));
         if (command.isRead) {
             remember(current);
@@ -188,6 +200,15 @@ final class ScriptDispatcher implements ScriptCalls {
             written = true;
         }
         published |= command.group() == Group.PUBSUB && command.has(Flag.MAY_REPLICATE);
+    }
+
+    /// Whoever stops writes waits only for commands that hold a lock, and a script without keys begins with none.
+    private void checkAfterFirstLock() {
+        if (state.is(ServingState.FOLLOWER)) {
+            refusalOfWrites = CommandException.READ_ONLY;
+        } else if (state.is(Admission.STOPS_CHANGES | ServingState.BETWEEN_LEADERS)) {
+            refusalOfWrites = CommandException.SCRIPT_LACKS_LOCKS;
+        }
     }
 
     /// Tracks the keys of a command for client-side caching. The keys that a script actually reads are tracked, not its
@@ -247,7 +268,8 @@ final class ScriptDispatcher implements ScriptCalls {
         }
         access.holdsAllLocks(true); // until the script ends
         if (state.is(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) {
-            throw CommandException.SCRIPT_LACKS_LOCKS; // another node may have the final copy of some keys
+            refusalOfWrites = CommandException.SCRIPT_LACKS_LOCKS;
+            throw refusalOfWrites; // another node may have the final copy of some keys
         }
     }
 

@@ -10,6 +10,8 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ClientPauseCommandsTest {
     @Test
@@ -137,6 +139,56 @@ class ClientPauseCommandsTest {
             assertEquals("+OK", pausing.ask("CLIENT UNPAUSE"));
             assertEquals("+OK", pausing.ask("CLIENT PAUSE 1 WRITE"));
             assertEquals("+OK", writer.ask("SET a 1"));
+        }
+    }
+
+    @Test
+    void aBlockedWriteBehindABlockedReadIsNotServedInAPause() throws IOException {
+        try (var node = TestServers.start();
+                var pausing = new RespClient(node.port());
+                var reader = new RespClient(node.port());
+                var claimer = new RespClient(node.port())) {
+            pausing.ask("XGROUP CREATE s g 0 MKSTREAM");
+            pausing.ask("XADD s 1-1 f v");
+            reader.send("XREAD BLOCK 0 STREAMS s $");
+            ClientCommandsTest.awaitBlocked(pausing, 1);
+            pausing.ask("XREADGROUP GROUP g one STREAMS s >");
+            claimer.send("XREADGROUP GROUP g two BLOCK 0 CLAIM 3600000 STREAMS s >");
+            ClientCommandsTest.awaitBlocked(pausing, 2);
+
+            // The entry can be claimed 100 ms after the pause has begun.
+            pausing.ask("MULTI");
+            pausing.ask("XCLAIM s g one 0 1-1 IDLE 3599900 JUSTID");
+            pausing.ask("CLIENT PAUSE 100000 WRITE");
+            assertEquals("[[$1-1], +OK]", pausing.ask("EXEC"));
+            boolean wasClaimedBefore = pausing.ask("XPENDING s g").contains("two");
+            assertTrue(wasClaimedBefore || claimer.isSilent(500));
+            assertEquals("+OK", pausing.ask("CLIENT UNPAUSE"));
+            assertTrue(claimer.read().contains("1-1"));
+        }
+    }
+
+    /// A script that has never used a key holds no lock, so nothing waits for it.
+    @ParameterizedTest
+    @CsvSource({"CLIENT PAUSE 100000 WRITE, -ERR Script has written", "REPLICAOF 127.0.0.1 1, -READONLY"})
+    void aScriptWithoutKeysCannotWriteAfterWritesHaveStopped(String stop, String error) throws IOException {
+        var script = "if(ARGV[1]=='idle')then;return(0);end;redis.call('publish','started','');"
+                + "while(redis.call('pubsub','numsub','go')[2]==0)do;end;return(redis.call('set','k','1'))";
+        try (var node = TestServers.start();
+                var operator = new RespClient(node.port());
+                var subscriber = new RespClient(node.port());
+                var client = new RespClient(node.port())) {
+            var eval = "EVAL " + script.replace(";", "\t") + " 0 ";
+            assertEquals(":0", client.ask(eval + "idle"));
+            subscriber.ask("SUBSCRIBE started");
+            client.send(eval + "write");
+            assertTrue(subscriber.read().contains("message"));
+
+            assertEquals("+OK", operator.ask(stop));
+            subscriber.ask("SUBSCRIBE go");
+            var reply = client.read();
+            assertTrue(reply.startsWith(error), reply);
+            assertEquals("$nil", operator.ask("GET k"));
         }
     }
 }
