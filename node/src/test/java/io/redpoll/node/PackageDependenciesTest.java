@@ -15,6 +15,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import io.redpoll.proto.bytes.Slice;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -188,5 +189,17 @@ class PackageDependenciesTest {
     private static String packageOf(JavaClass type) {
         String name = type.getPackageName();
         return name.startsWith(ROOT + ".") ? name.substring(ROOT.length() + 1).split("\\.", 2)[0] : "";
+    }
+
+    /// The JDK needs quadratic time for a long word with a Greek sigma. Redis changes only the case of ASCII
+    /// letters.
+    @Test
+    void onlyAsciiLettersChangeTheirCase() {
+        noClasses()
+                .should()
+                .callMethod(String.class, "toLowerCase", Locale.class)
+                .orShould()
+                .callMethod(String.class, "toUpperCase", Locale.class)
+                .check(CLASSES);
     }
 }

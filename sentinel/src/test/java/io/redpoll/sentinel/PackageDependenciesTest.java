@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import io.redpoll.node.cluster.EmbeddedSentinel;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.Admission;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /// Which packages of a node a sentinel may use.
@@ -72,6 +73,17 @@ class PackageDependenciesTest {
                 .resideInAnyPackage("io.redpoll.sentinel.health", "io.redpoll.sentinel.failover")
                 .should()
                 .accessTargetWhere(target(nameMatching("nanoTime|currentTimeMillis|parkNanos|parkUntil")))
+                .check(CLASSES);
+    }
+
+    /// The JDK needs quadratic time for a long word with a Greek sigma.
+    @Test
+    void onlyAsciiLettersChangeTheirCase() {
+        noClasses()
+                .should()
+                .callMethod(String.class, "toLowerCase", Locale.class)
+                .orShould()
+                .callMethod(String.class, "toUpperCase", Locale.class)
                 .check(CLASSES);
     }
 }

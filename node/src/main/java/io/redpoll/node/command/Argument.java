@@ -1,7 +1,7 @@
 package io.redpoll.node.command;
 
+import com.google.common.base.Ascii;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// One argument of a command's syntax, or a group of arguments.
@@ -21,7 +21,7 @@ record Argument(
     }
 
     static Argument word(String token) {
-        return plain(token.toLowerCase(Locale.ROOT), ArgumentType.PURE_TOKEN).after(token);
+        return plain(Ascii.toLowerCase(token), ArgumentType.PURE_TOKEN).after(token);
     }
 
     static Argument group(ArgumentType type, List<Argument> parts) {

@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import java.util.Locale;
+import com.google.common.base.Ascii;
 
 /// The types of arguments that COMMAND DOCS knows.
 enum ArgumentType {
@@ -16,6 +16,6 @@ enum ArgumentType {
 
     /// As COMMAND DOCS spells it.
     String word() {
-        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return Ascii.toLowerCase(name()).replace('_', '-');
     }
 }

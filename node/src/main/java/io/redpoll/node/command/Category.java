@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import java.util.Locale;
+import com.google.common.base.Ascii;
 
 /// A set of commands that an ACL rule can name with an at sign, in the order in which Redis lists them.
 public enum Category {
@@ -28,6 +28,6 @@ public enum Category {
 
     /// As ACL rules and COMMAND INFO spell it, without the at sign.
     public String word() {
-        return name().toLowerCase(Locale.ROOT);
+        return Ascii.toLowerCase(name());
     }
 }

@@ -1,12 +1,12 @@
 package io.redpoll.node.command;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.store.NotAnIntegerException;
 import io.redpoll.node.store.OverflowException;
 import io.redpoll.node.store.StoreException;
 import io.redpoll.node.store.ValueTooLongException;
 import io.redpoll.node.store.WrongTypeException;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 
 /// An error reply to the client, with the exact text that is sent. All such errors are defined in this file.
 ///
@@ -389,7 +389,7 @@ public final class CommandException extends RuntimeException {
     /// A subcommand got options that it does not have.
     public static CommandException wrongSubcommand(String container, String word) {
         return error("unknown subcommand or wrong number of arguments for '" + cut(word, 128) + "'. Try "
-                + container.toUpperCase(Locale.ROOT) + " HELP.");
+                + Ascii.toUpperCase(container) + " HELP.");
     }
 
     /// A stream has no such group.
@@ -446,8 +446,7 @@ public final class CommandException extends RuntimeException {
     ///
     /// @param container its name in lower case
     public static CommandException unknownSubcommand(String container, String word) {
-        return error(
-                "unknown subcommand '" + cut(word, 128) + "'. Try " + container.toUpperCase(Locale.ROOT) + " HELP.");
+        return error("unknown subcommand '" + cut(word, 128) + "'. Try " + Ascii.toUpperCase(container) + " HELP.");
     }
 
     /// The subcommand exists, but not with these arguments.
@@ -455,7 +454,7 @@ public final class CommandException extends RuntimeException {
     /// @param container its name in lower case
     public static CommandException subcommandSyntax(String container, String word) {
         return error("unknown subcommand or wrong number of arguments for '" + cut(word, 128) + "'. Try "
-                + container.toUpperCase(Locale.ROOT) + " HELP.");
+                + Ascii.toUpperCase(container) + " HELP.");
     }
 
     public static CommandException invalidExpire(String name) {

@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import java.util.Locale;
+import com.google.common.base.Ascii;
 
 /// The HELP subcommand of a container, from the declarations of the others.
 ///
@@ -21,10 +21,9 @@ public final class CommandHelp {
         }
         var reply = call.reply();
         reply.array(1 + 2 * container.subcommands().size());
-        reply.simple(
-                container.name.toUpperCase(Locale.ROOT) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+        reply.simple(Ascii.toUpperCase(container.name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
         for (var subcommand : container.subcommands()) {
-            var name = subcommand.lastName().toUpperCase(Locale.ROOT);
+            var name = Ascii.toUpperCase(subcommand.lastName());
             reply.simple((name + " " + subcommand.syntax().hint()).strip());
             reply.simple("    " + subcommand.summary());
         }

@@ -1,11 +1,11 @@
 package io.redpoll.node.command;
 
+import com.google.common.base.Ascii;
 import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -38,11 +38,11 @@ public final class CommandTable {
         var known = new HashMap<String, Command>();
         commands.forEach(command -> known.put(command.name, command));
         newNames.forEach((oldName, newName) -> {
-            var command = known.remove(oldName.toLowerCase(Locale.ROOT));
+            var command = known.remove(Ascii.toLowerCase(oldName));
             if (command == null) {
                 throw new IllegalArgumentException("No such command in rename-command: " + oldName);
             }
-            if (!newName.isEmpty() && known.putIfAbsent(newName.toLowerCase(Locale.ROOT), command) != null) {
+            if (!newName.isEmpty() && known.putIfAbsent(Ascii.toLowerCase(newName), command) != null) {
                 throw new IllegalArgumentException("Target command name already exists: " + newName);
             }
         });
@@ -131,7 +131,7 @@ public final class CommandTable {
         var found = names.find(name);
         return found != null || renamed.isEmpty() || name.length() > Slice.TEXT_BYTES_MAX
                 ? found
-                : renamed.get(name.toString().toLowerCase(Locale.ROOT));
+                : renamed.get(Ascii.toLowerCase(name.toString()));
     }
 
     /// The command with this original name. `rename-command` changes only the name that clients use, not the one
@@ -142,7 +142,7 @@ public final class CommandTable {
 
     /// The command with that full name in any case, `config|get` for a subcommand, or null.
     public @Nullable Command find(String name) {
-        return byFullName.get(name.toLowerCase(Locale.ROOT));
+        return byFullName.get(Ascii.toLowerCase(name));
     }
 
     /// The commands that are not subcommands, by name.

@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import java.util.Locale;
+import com.google.common.base.Ascii;
 
 /// The properties of a command, apart from its access to keys. The comment of a flag also says when not to use it.
 public enum Flag {
@@ -61,6 +61,6 @@ public enum Flag {
     /// As the golden file and COMMAND DOCS spell it.
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return Ascii.toLowerCase(name());
     }
 }

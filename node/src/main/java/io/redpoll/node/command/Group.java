@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import java.util.Locale;
+import com.google.common.base.Ascii;
 import org.jspecify.annotations.Nullable;
 
 /// A chapter of the command reference, as COMMAND DOCS names it, with the ACL category that all its commands share.
@@ -35,6 +35,6 @@ public enum Group {
 
     /// As COMMAND DOCS spells it.
     public String word() {
-        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return Ascii.toLowerCase(name()).replace('_', '-');
     }
 }

@@ -1,8 +1,8 @@
 package io.redpoll.node.command;
 
+import com.google.common.base.Ascii;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /// The flags that a script or a function declares (Redis's documentation of scripts, "Script flags").
 ///
@@ -68,7 +68,7 @@ public record ScriptFlags(
         if (words[0].isEmpty()) {
             throw CommandException.error("Invalid engine in script shebang");
         }
-        if (!words[0].toLowerCase(Locale.ROOT).equals("lua")) {
+        if (!Ascii.toLowerCase(words[0]).equals("lua")) {
             throw CommandException.error("Unexpected engine in script shebang: #!" + words[0]);
         }
         var flags = NONE;

@@ -1,8 +1,8 @@
 package io.redpoll.node.command;
 
+import com.google.common.base.Ascii;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -242,7 +242,7 @@ public final class Syntax {
     }
 
     private static boolean isWord(String token) {
-        return token.equals(token.toUpperCase(Locale.ROOT));
+        return token.equals(Ascii.toUpperCase(token));
     }
 
     private boolean peek(String token) {

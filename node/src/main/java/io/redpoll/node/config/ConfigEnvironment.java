@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -8,7 +9,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -205,7 +205,7 @@ final class ConfigEnvironment {
     }
 
     private static String directive(String variable) {
-        return variable.substring(PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
+        return Ascii.toLowerCase(variable.substring(PREFIX.length())).replace('_', '-');
     }
 
     /// The value of the variable, or the content of the file that the variable with `_FILE` names; null if neither is

@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -9,7 +10,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
     public record Line(String place, String text, List<String> words) {
         /// The directive in lower case.
         public String name() {
-            return words.getFirst().toLowerCase(Locale.ROOT);
+            return Ascii.toLowerCase(words.getFirst());
         }
 
         public List<String> arguments() {
@@ -182,8 +182,7 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
         List<String> words = new ArrayList<>();
         for (var argument : arguments) {
             boolean isName = argument.startsWith("--") && argument.length() > 2;
-            boolean lacksValue = words.size() == 1
-                    && !WITHOUT_VALUE.contains(words.getFirst().toLowerCase(Locale.ROOT));
+            boolean lacksValue = words.size() == 1 && !WITHOUT_VALUE.contains(Ascii.toLowerCase(words.getFirst()));
             if (isName && !lacksValue) {
                 addOption(words, into);
                 var parts = ConfigWords.split(argument.substring(2));

@@ -1,8 +1,8 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /// How much unsent output a connection may have before it is closed: `client-output-buffer-limit`.
 public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
@@ -97,7 +97,7 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
     }
 
     private OutputLimits with(String kind, Limit limit) throws ConfigException {
-        return switch (kind.toLowerCase(Locale.ROOT)) {
+        return switch (Ascii.toLowerCase(kind)) {
             case "normal" -> new OutputLimits(limit, replica, pubsub);
             case "replica", "slave" -> new OutputLimits(normal, limit, pubsub);
             case "pubsub" -> new OutputLimits(normal, replica, limit);

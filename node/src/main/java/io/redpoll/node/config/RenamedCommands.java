@@ -1,9 +1,9 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /// The commands that `rename-command` renames or disables.
@@ -28,7 +28,7 @@ public record RenamedCommands(Map<String, String> newNames) {
             if (words.size() != 2) {
                 throw new ConfigException("wrong number of arguments");
             }
-            return new RenamedCommands(Map.of(words.getFirst().toLowerCase(Locale.ROOT), words.getLast()));
+            return new RenamedCommands(Map.of(Ascii.toLowerCase(words.getFirst()), words.getLast()));
         }
 
         @Override

@@ -1,8 +1,8 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import io.redpoll.proto.bytes.Slice;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -164,6 +164,6 @@ public final class Setting<T> {
     }
 
     static String folded(String name) {
-        return name.toLowerCase(Locale.ROOT);
+        return Ascii.toLowerCase(name);
     }
 }

@@ -1,7 +1,7 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import java.util.List;
-import java.util.Locale;
 
 /// How a signal ends the process: the options of `shutdown-on-sigterm`, which are the same as those of SHUTDOWN.
 ///
@@ -34,7 +34,7 @@ public record ShutdownFlags(boolean save, boolean noSave, boolean now, boolean f
     }
 
     private static ShutdownFlags read(List<String> words) throws ConfigException {
-        var found = words.stream().map(word -> word.toLowerCase(Locale.ROOT)).toList();
+        var found = words.stream().map(word -> Ascii.toLowerCase(word)).toList();
         if (!WORDS.containsAll(found)) {
             throw ValueType.notOneOf(WORDS);
         }

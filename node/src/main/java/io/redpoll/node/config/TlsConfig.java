@@ -1,8 +1,8 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 
 /// Settings of TLS for clients. Relative paths are resolved against `dir`.
 ///
@@ -160,9 +160,9 @@ public record TlsConfig(
         if (words.isBlank()) {
             return VERSIONS_BY_DEFAULT;
         }
-        var wanted = List.of(words.trim().toLowerCase(Locale.ROOT).split(" +", -1));
+        var wanted = List.of(Ascii.toLowerCase(words.trim()).split(" +", -1));
         return VERSIONS.stream()
-                .filter(version -> wanted.contains(version.toLowerCase(Locale.ROOT)))
+                .filter(version -> wanted.contains(Ascii.toLowerCase(version)))
                 .toList();
     }
 

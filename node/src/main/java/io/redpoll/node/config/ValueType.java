@@ -1,8 +1,8 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.Ascii;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
@@ -69,7 +69,7 @@ interface ValueType<T> {
 
     static ValueType<Boolean> yesNo() {
         return of(
-                word -> switch (word.toLowerCase(Locale.ROOT)) {
+                word -> switch (Ascii.toLowerCase(word)) {
                     case "yes" -> true;
                     case "no" -> false;
                     default -> throw new ConfigException("argument must be 'yes' or 'no'");
@@ -160,7 +160,7 @@ interface ValueType<T> {
     }
 
     private static String spelled(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return Ascii.toLowerCase(constant.name()).replace('_', '-');
     }
 
     static ConfigException notOneOf(List<String> choices) {
@@ -200,7 +200,7 @@ interface ValueType<T> {
             while (end < word.length() && word.charAt(end) >= '0' && word.charAt(end) <= '9') {
                 end++;
             }
-            var unit = word.substring(end).toLowerCase(Locale.ROOT);
+            var unit = Ascii.toLowerCase(word.substring(end));
             try {
                 long number = Long.parseLong(word.substring(0, end));
                 if (unit.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.redpoll.node.consensus;
 
+import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.journal.EpochTable;
@@ -18,7 +19,6 @@ import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -58,7 +58,7 @@ public final class Follower {
 
         /// The state as ROLE shows it.
         public String word() {
-            return name().toLowerCase(Locale.ROOT);
+            return Ascii.toLowerCase(name());
         }
     }
 

@@ -3,11 +3,11 @@ package io.redpoll.node.family;
 import static io.redpoll.node.command.CommandException.NAN_OR_INFINITY;
 import static io.redpoll.node.command.CommandException.NOT_A_FLOAT;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.bytes.Slice;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.util.Locale;
 
 /// Decimal numbers of INCRBYFLOAT: added exactly and written with at most 17 places, as Redis writes its long doubles
 /// (util.c, ld2string in its human-friendly mode).
@@ -49,7 +49,7 @@ final class Decimal {
 
     /// Whether the text names an infinite number, as C's strtold reads it.
     static boolean isInfinite(String text) {
-        return switch (text.toLowerCase(Locale.ROOT)) {
+        return switch (Ascii.toLowerCase(text)) {
             case "inf", "+inf", "-inf", "infinity", "+infinity", "-infinity" -> true;
             default -> false;
         };

@@ -4,9 +4,9 @@ import static io.redpoll.node.command.CommandException.NEGATIVE_TIMEOUT;
 import static io.redpoll.node.command.CommandException.TIMEOUT_NOT_A_FLOAT;
 import static io.redpoll.node.command.CommandException.TIMEOUT_OUT_OF_RANGE;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
-import java.util.Locale;
 import java.util.regex.Pattern;
 
 /// The timeout of a blocking command.
@@ -35,7 +35,7 @@ final class Timeout {
 
     /// Accepts the numbers that C's strtold does.
     private static double number(String text) {
-        var lower = text.toLowerCase(Locale.ROOT);
+        var lower = Ascii.toLowerCase(text);
         if (lower.length() > LENGTH_MAX) {
             throw TIMEOUT_NOT_A_FLOAT;
         }

@@ -9,6 +9,7 @@ import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
@@ -23,7 +24,6 @@ import io.redpoll.proto.bytes.Glob;
 import io.redpoll.proto.bytes.Slice;
 import java.io.IOException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -70,7 +70,7 @@ public final class DebugCommands implements Family {
         if (!allowed.get().serve(isLocal(call.session().ofClient().connection().remoteAddress()))) {
             throw DEBUG_NOT_ALLOWED;
         }
-        var word = call.at(1).toString().toLowerCase(Locale.ROOT);
+        var word = Ascii.toLowerCase(call.at(1).toString());
         boolean known = switch (call.count()) {
             case 2 -> withoutArgument(word, call);
             case 3 -> withOne(word, call);
@@ -196,8 +196,7 @@ public final class DebugCommands implements Family {
                     "drop-cluster-packet-filter",
                     "clusterlink",
                     "change-repl-id" ->
-                throw CommandException.error(
-                        "DEBUG " + word.toUpperCase(Locale.ROOT) + " is not supported by this server");
+                throw CommandException.error("DEBUG " + Ascii.toUpperCase(word) + " is not supported by this server");
             default -> {
                 return false;
             }

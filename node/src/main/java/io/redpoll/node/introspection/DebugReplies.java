@@ -1,9 +1,9 @@
 package io.redpoll.node.introspection;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
-import java.util.Locale;
 
 /// One example of each type of reply, for authors of client libraries (DEBUG PROTOCOL).
 final class DebugReplies {
@@ -13,7 +13,7 @@ final class DebugReplies {
     private DebugReplies() {}
 
     static void write(Slice type, RespWriter reply) {
-        switch (type.toString().toLowerCase(Locale.ROOT)) {
+        switch (Ascii.toLowerCase(type.toString())) {
             case "string" -> reply.bulk("Hello World");
             case "integer" -> reply.integer(12_345);
             case "double" -> reply.real("3.141");

@@ -1,5 +1,6 @@
 package io.redpoll.node.introspection;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.Swap;
 import io.redpoll.node.metrics.InfoLines;
@@ -10,7 +11,6 @@ import io.redpoll.node.store.Defragmenter;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MemoryCeiling;
-import java.util.Locale;
 
 /// INFO memory, from [MemoryFacts].
 public final class MemorySection implements InfoSection {
@@ -63,13 +63,13 @@ public final class MemorySection implements InfoSection {
                 .bytes("total_system_memory", MemoryFacts.systemBytes());
         to.line("mem_ceiling", MemoryCeiling.PROCESS.bytes());
         for (var owner : HeapBudget.values()) {
-            to.line("mem_heap_" + owner.name().toLowerCase(Locale.ROOT), owner.usedBytes());
+            to.line("mem_heap_" + Ascii.toLowerCase(owner.name()), owner.usedBytes());
         }
         writeScripts(to);
         to.bytes("maxmemory", config.maxmemoryBytes())
                 .line(
                         "maxmemory_policy",
-                        config.policy().name().toLowerCase(Locale.ROOT).replace('_', '-'));
+                        Ascii.toLowerCase(config.policy().name()).replace('_', '-'));
         writeRatios(now, to);
         to.line("mem_not_counted_for_evict", 0)
                 .line("mem_replication_backlog", now.backlog())

@@ -1,9 +1,9 @@
 package io.redpoll.node.metrics;
 
+import com.google.common.base.Ascii;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +71,7 @@ public final class LatencyEvents {
     ///
     /// @return the number of kinds that were removed
     public synchronized int clear(String event) {
-        return series.keySet().removeIf(name -> name.equals(event.toLowerCase(Locale.ROOT))) ? 1 : 0;
+        return series.keySet().removeIf(name -> name.equals(Ascii.toLowerCase(event))) ? 1 : 0;
     }
 
     /// The time of an event in seconds since 1970, and its duration.

@@ -1,6 +1,6 @@
 package io.redpoll.node.replication;
 
-import java.util.Locale;
+import com.google.common.base.Ascii;
 
 /// A replica of this node: another node ([GrpcReplica]), or a Redis server or a tool that uses Redis's protocol
 /// ([RespReplica]). Safe for any thread.
@@ -12,7 +12,7 @@ sealed interface Replica permits GrpcReplica, RespReplica {
         ONLINE;
 
         String word() {
-            return name().toLowerCase(Locale.ROOT);
+            return Ascii.toLowerCase(name());
         }
     }
 

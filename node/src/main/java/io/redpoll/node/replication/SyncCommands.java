@@ -9,6 +9,7 @@ import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 import static io.redpoll.node.command.Flag.NO_MULTI;
 import static io.redpoll.node.command.Flag.STALE;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -17,7 +18,6 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.ReplicaIntroduction;
 import io.redpoll.proto.bytes.Slice;
-import java.util.Locale;
 
 /// Redis's own replication protocol, in which a redis-server, redis-cli or a tool follows this node.
 public final class SyncCommands implements Family {
@@ -96,7 +96,7 @@ public final class SyncCommands implements Family {
         var introduction = call.session().introduction();
         for (int i = 1; i < call.count(); i += 2) {
             var value = call.at(i + 1);
-            switch (call.at(i).toString().toLowerCase(Locale.ROOT)) {
+            switch (Ascii.toLowerCase(call.at(i).toString())) {
                 case "listening-port" -> introduction.port((int) call.longAt(i + 1));
                 case "ip-address" -> introduction.host(host(value));
                 case "capa" -> introduction.capability(value.toString());

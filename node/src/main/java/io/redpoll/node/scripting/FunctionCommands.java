@@ -13,6 +13,7 @@ import static io.redpoll.node.command.Flag.NO_MANDATORY_KEYS;
 import static io.redpoll.node.command.Flag.SKIP_MONITOR;
 import static io.redpoll.node.command.Flag.STALE;
 
+import com.google.common.base.Ascii;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
@@ -28,7 +29,6 @@ import io.redpoll.node.command.NamePattern;
 import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -125,7 +125,7 @@ public final class FunctionCommands implements Family {
     }
 
     private static FunctionLibrary.@Nullable Function functionOf(@Nullable FunctionLibrary library, String name) {
-        return library == null ? null : library.functions().get(name.toLowerCase(Locale.ROOT));
+        return library == null ? null : library.functions().get(Ascii.toLowerCase(name));
     }
 
     private void run(Call call, boolean mustRead) {

@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
@@ -9,7 +10,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -164,7 +164,7 @@ public final class Functions {
         var byFunction = new LinkedHashMap<String, FunctionLibrary>();
         for (var library : libraries.values()) {
             for (var name : library.functions().keySet()) {
-                if (byFunction.put(name.toLowerCase(Locale.ROOT), library) != null) {
+                if (byFunction.put(Ascii.toLowerCase(name), library) != null) {
                     throw CommandException.error("Function " + name + " already exists");
                 }
             }
@@ -183,7 +183,7 @@ public final class Functions {
     /// The library that contains a function, by the function's name in any case; null if there is none.
     @Nullable
     FunctionLibrary withFunction(String name) {
-        return loaded.byFunction.get(name.toLowerCase(Locale.ROOT));
+        return loaded.byFunction.get(Ascii.toLowerCase(name));
     }
 
     public int count() {

@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import com.google.common.base.Ascii;
 import io.redpoll.lua.CapturedVariables;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.HostFunction;
@@ -15,7 +16,6 @@ import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.proto.bytes.Slice;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -132,7 +132,7 @@ final class LibraryLoader {
         var words = List.of(line.stripTrailing().split("[ \t\r]+", ScriptFlags.WORDS_MAX));
         @Nullable String name = null;
         for (var word : words.subList(1, words.size())) {
-            if (!word.toLowerCase(Locale.ROOT).startsWith("name=")) {
+            if (!Ascii.toLowerCase(word).startsWith("name=")) {
                 throw CommandException.error("Invalid metadata value given: " + word);
             }
             if (name != null) {
@@ -221,7 +221,7 @@ final class LibraryLoader {
         if (!NAME.matcher(function.name()).matches()) {
             throw raise(call, "Library names" + NAME_RULE); // the same words as in Redis
         }
-        if (functions.putIfAbsent(function.name().toLowerCase(Locale.ROOT), function) != null) {
+        if (functions.putIfAbsent(Ascii.toLowerCase(function.name()), function) != null) {
             throw raise(call, "Function already exists in the library");
         }
     }

@@ -1,5 +1,6 @@
 package io.redpoll.node.security;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.proto.bytes.Slice;
@@ -9,7 +10,6 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 
 /// The result of all ACL rules of a user. Immutable.
 ///
@@ -56,7 +56,7 @@ record Account(
     }
 
     private Account withWord(String rule, CommandTable table, Account initial) throws RuleException {
-        return switch (rule.toLowerCase(Locale.ROOT)) {
+        return switch (Ascii.toLowerCase(rule)) {
             case "on" -> enabled(true);
             case "off" -> enabled(false);
             case "nopass" -> new Account(isEnabled, true, List.of(), skipsSanitizing, permissions, selectors);

@@ -7,6 +7,7 @@ import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
@@ -21,7 +22,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.Locale;
 import java.util.function.Supplier;
 
 /// The ACL commands: users and their permissions.
@@ -194,7 +194,7 @@ public final class AclCommands implements Family {
         }
         var word = call.at(2).toString();
         for (var category : Category.values()) {
-            if (category.word().equals(word.toLowerCase(Locale.ROOT))) {
+            if (category.word().equals(Ascii.toLowerCase(word))) {
                 var commands = table.get().all().stream()
                         .filter(command -> command.categories().contains(category))
                         .toList();
@@ -258,7 +258,7 @@ public final class AclCommands implements Family {
         reply.bulk("reason");
         reply.bulk(entry.reason().word());
         reply.bulk("context");
-        reply.bulk(entry.context().name().toLowerCase(Locale.ROOT));
+        reply.bulk(Ascii.toLowerCase(entry.context().name()));
         reply.bulk("object");
         reply.bulk(bytes(entry.object()));
         reply.bulk("username");

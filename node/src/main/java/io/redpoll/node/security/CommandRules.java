@@ -1,5 +1,6 @@
 package io.redpoll.node.security;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
@@ -9,7 +10,6 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +71,7 @@ final class CommandRules {
     /// @param rule a plus or a minus, then the name of a command, of a subcommand or of a category
     CommandRules with(String rule, CommandTable table) throws RuleException {
         boolean allows = rule.charAt(0) == '+';
-        var name = rule.substring(1).toLowerCase(Locale.ROOT);
+        var name = Ascii.toLowerCase(rule.substring(1));
         if (name.equals(ALL)) {
             return allows ? EVERYTHING : NONE;
         }

@@ -1,10 +1,10 @@
 package io.redpoll.node.security;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.User;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 
 /// Why a user may not run a command.
 ///
@@ -22,7 +22,7 @@ public record Denial(Reason reason, String object, int position) {
 
         /// The name in ACL LOG.
         String word() {
-            return name().toLowerCase(Locale.ROOT);
+            return Ascii.toLowerCase(name());
         }
     }
 

@@ -1,10 +1,10 @@
 package io.redpoll.node.security;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 
 /// The keys that a user may read and write: the result of rules such as `~cache:* %R~config:*`. Immutable.
@@ -60,7 +60,7 @@ final class KeyRules {
     /// Returns these rules with one more rule: `~pattern`, `%R~pattern`, `%W~pattern` or `%RW~pattern`.
     KeyRules with(String rule) throws RuleException {
         int tilde = rule.indexOf('~');
-        var kinds = rule.startsWith("%") && tilde > 0 ? rule.substring(1, tilde).toUpperCase(Locale.ROOT) : "";
+        var kinds = rule.startsWith("%") && tilde > 0 ? Ascii.toUpperCase(rule.substring(1, tilde)) : "";
         if (tilde < 0 || (tilde > 0 && !kinds.matches("R|W|RW|WR"))) {
             throw RuleException.syntax();
         }

@@ -1,10 +1,10 @@
 package io.redpoll.node.security;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.KeyPositions;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// What one selector of a user allows. A command must be allowed as a whole by one selector. Immutable.
@@ -89,7 +89,7 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
     }
 
     private Permissions withWord(String rule) throws RuleException {
-        var word = rule.toLowerCase(Locale.ROOT);
+        var word = Ascii.toLowerCase(rule);
         return switch (word) {
             case "allcommands" -> withCommands(CommandRules.EVERYTHING);
             case "nocommands" -> withCommands(CommandRules.NONE);

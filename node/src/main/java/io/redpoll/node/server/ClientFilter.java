@@ -2,6 +2,7 @@ package io.redpoll.node.server;
 
 import static io.redpoll.node.command.CommandException.SYNTAX;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Options;
@@ -12,7 +13,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -87,7 +87,7 @@ final class ClientFilter {
             if (!options.has(1)) {
                 throw SYNTAX;
             }
-            var word = options.current().toString().toUpperCase(Locale.ROOT);
+            var word = Ascii.toUpperCase(options.current().toString());
             if (word.equals("SKIPME")) {
                 skipsCaller = yesOrNo(options);
             } else if (word.equals("MAXAGE")) {
@@ -205,7 +205,7 @@ final class ClientFilter {
 
     /// As in Redis: in CLIENT LIST, an argument after an id that is not a criterion must be an id, too.
     private boolean isId(Slice word) {
-        return word.isLong() || (isList && !CRITERIA.contains(word.toString().toUpperCase(Locale.ROOT)));
+        return word.isLong() || (isList && !CRITERIA.contains(Ascii.toUpperCase(word.toString())));
     }
 
     private Predicate<Session> user(Slice name) {

@@ -10,6 +10,7 @@ import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.STALE;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -23,7 +24,6 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.NamePattern;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -154,7 +154,7 @@ public final class CommandCommands implements Family {
             return each -> false;
         }
         if (call.at(3).is("ACLCAT")) {
-            var wanted = value.toString().toLowerCase(Locale.ROOT);
+            var wanted = Ascii.toLowerCase(value.toString());
             return each -> each.categories().stream()
                     .anyMatch(category -> category.word().equals(wanted));
         }

@@ -1,11 +1,11 @@
 package io.redpoll.node.server;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -34,15 +34,13 @@ public final class Info {
     public String text(Set<String> names) {
         var wanted = new TreeSet<String>();
         for (var name : names) {
-            wanted.add(name.toLowerCase(Locale.ROOT));
+            wanted.add(Ascii.toLowerCase(name));
         }
         boolean all = wanted.contains("all") || wanted.contains("everything");
         boolean usual = names.isEmpty() || wanted.contains("default");
         var lines = new InfoLines();
         for (var section : sections) {
-            if (all
-                    || (usual && section.isDefault())
-                    || wanted.contains(section.title().toLowerCase(Locale.ROOT))) {
+            if (all || (usual && section.isDefault()) || wanted.contains(Ascii.toLowerCase(section.title()))) {
                 section.write(lines.title(section.title()));
             }
         }

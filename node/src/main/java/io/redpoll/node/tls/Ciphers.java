@@ -1,12 +1,12 @@
 package io.redpoll.node.tls;
 
+import com.google.common.base.Ascii;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -87,7 +87,7 @@ final class Ciphers {
     }
 
     private static List<String> suites(String word, String operand, Map<String, String> all) {
-        var name = operand.toUpperCase(Locale.ROOT);
+        var name = Ascii.toUpperCase(operand);
         var suite = all.get(name);
         if (suite != null) {
             return List.of(suite);

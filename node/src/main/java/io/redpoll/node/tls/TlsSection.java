@@ -1,12 +1,12 @@
 package io.redpoll.node.tls;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
 import java.security.cert.X509Certificate;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// INFO tls: when the certificates expire, as in Valkey 9.1.
@@ -45,7 +45,7 @@ public final class TlsSection implements InfoSection {
                 "tls_" + name + "_cert_serial",
                 certificate == null
                         ? "none"
-                        : certificate.getSerialNumber().toString(16).toUpperCase(Locale.ROOT));
+                        : Ascii.toUpperCase(certificate.getSerialNumber().toString(16)));
         to.line(
                 "tls_" + name + "_cert_expires_in_seconds",
                 certificate == null ? 0 : (certificate.getNotAfter().toInstant().toEpochMilli() - nowMs) / 1000);

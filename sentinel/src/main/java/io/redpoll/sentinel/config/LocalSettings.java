@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.config;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigFileException;
@@ -15,7 +16,6 @@ import java.nio.file.InvalidPathException;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -128,9 +128,9 @@ public final class LocalSettings {
     void addRenamed(String master, String command, String newName) {
         var names = renamed.computeIfAbsent(master, _ -> new ConcurrentSkipListMap<>());
         if (command.equalsIgnoreCase(newName)) {
-            names.remove(command.toUpperCase(Locale.ROOT));
+            names.remove(Ascii.toUpperCase(command));
         } else {
-            names.put(command.toUpperCase(Locale.ROOT), newName);
+            names.put(Ascii.toUpperCase(command), newName);
         }
         if (names.isEmpty()) {
             renamed.remove(master);

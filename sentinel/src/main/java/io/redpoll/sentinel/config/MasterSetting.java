@@ -1,7 +1,7 @@
 package io.redpoll.sentinel.config;
 
+import com.google.common.base.Ascii;
 import io.redpoll.proto.rpc.Settings;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -47,7 +47,7 @@ public enum MasterSetting {
         @Override
         void set(Settings.Builder settings, String value) {
             settings.setCrashDetection(
-                    switch (value.toLowerCase(Locale.ROOT)) {
+                    switch (Ascii.toLowerCase(value)) {
                         case "yes" -> Settings.Choice.YES;
                         case "no" -> Settings.Choice.NO;
                         default -> throw new IllegalArgumentException(value);
@@ -95,7 +95,7 @@ public enum MasterSetting {
     }
 
     public static Optional<MasterSetting> of(String directive) {
-        var lower = directive.toLowerCase(Locale.ROOT);
+        var lower = Ascii.toLowerCase(directive);
         for (var setting : values()) {
             if (setting.directive.equals(lower)) {
                 return Optional.of(setting);
@@ -105,7 +105,7 @@ public enum MasterSetting {
     }
 
     public static boolean isWithoutEffect(String directive) {
-        return WITHOUT_EFFECT.contains(directive.toLowerCase(Locale.ROOT));
+        return WITHOUT_EFFECT.contains(Ascii.toLowerCase(directive));
     }
 
     /// Sets the directive if the value is valid.

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.config;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.ConfigLines;
@@ -12,7 +13,6 @@ import io.redpoll.sentinel.state.ControlState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +70,7 @@ public final class SentinelFile {
 
     /// @param words those after `sentinel`
     private void read(List<String> words, LocalSettings local) throws ConfigException {
-        var directive = words.getFirst().toLowerCase(Locale.ROOT);
+        var directive = Ascii.toLowerCase(words.getFirst());
         var values = words.subList(1, words.size());
         var setting = MasterSetting.of(directive);
         var script = Script.of(directive);

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.config;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.config.ConfigLines;
 import io.redpoll.node.config.ConfigRewrite;
 import io.redpoll.node.config.ConfigWords;
@@ -20,7 +21,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -353,7 +353,7 @@ public final class SentinelRewrite {
     }
 
     private static List<String> key(List<String> words) {
-        var name = words.getFirst().toLowerCase(Locale.ROOT);
+        var name = Ascii.toLowerCase(words.getFirst());
         if (name.equals("user") && words.size() > 1) {
             // An environment variable has the name and the rules in one word.
             return List.of(name, words.get(1).split(" ", 2)[0]);
@@ -361,7 +361,7 @@ public final class SentinelRewrite {
         if (!name.equals(SENTINEL) || words.size() == 1) {
             return List.of(name);
         }
-        var directive = words.get(1).toLowerCase(Locale.ROOT).replace("known-slave", "known-replica");
+        var directive = Ascii.toLowerCase(words.get(1)).replace("known-slave", "known-replica");
         return words.size() < 4 || OF_NO_MASTER.contains(directive)
                 ? List.of(name, directive)
                 : List.of(name, directive, words.get(2));

@@ -5,6 +5,7 @@ import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.PUBSUB;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
@@ -20,7 +21,6 @@ import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.script.ScriptQueue;
 import java.io.IOException;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 
 /// The commands that concern only the sentinel that receives them: its settings, its file and its scripts.
@@ -108,7 +108,7 @@ final class LocalCommands implements Family {
         var known = settings.parameters();
         var changes = new LinkedHashMap<String, String>();
         for (int i = 3; i < call.count(); i += 2) {
-            var name = call.at(i).toString().toLowerCase(Locale.ROOT);
+            var name = Ascii.toLowerCase(call.at(i).toString());
             if (!known.containsKey(name)) {
                 throw CommandException.error("Invalid argument '" + call.at(i) + "' to SENTINEL CONFIG SET");
             }

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.state;
 
+import com.google.common.base.Ascii;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Appoint;
@@ -30,7 +31,6 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -578,7 +578,7 @@ final class EntryApplier {
     }
 
     private static int numberOf(String shardName) {
-        return Integer.parseInt(shardName.toLowerCase(Locale.ROOT).substring("shard-".length()));
+        return Integer.parseInt(Ascii.toLowerCase(shardName).substring("shard-".length()));
     }
 
     private static String idFrom(String seed) {
