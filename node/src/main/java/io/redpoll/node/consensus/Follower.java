@@ -364,6 +364,7 @@ public final class Follower {
                 case MESSAGE_NOT_SET -> {}
             }
         } catch (IllegalArgumentException outOfPlace) {
+            wantsEverything |= message.hasFrames(); // the journal may have a record that the leader lacks
             retry("its journal does not continue at the end of the one here: " + outOfPlace.getMessage());
         } catch (IllegalStateException unusable) {
             cannotApply(unusable);
