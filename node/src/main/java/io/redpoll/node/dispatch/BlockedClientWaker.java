@@ -19,6 +19,7 @@ import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Serves blocked clients when a key that they wait for has changed.
@@ -36,6 +37,10 @@ final class BlockedClientWaker {
     /// Above this size of the replies on their way to event loops, another one needs room among the clients'
     /// buffers.
     private static final long UNDELIVERED_BYTES_MAX = 8 << 20;
+
+    /// Any number of clients can read the same entries of a stream. After this time for their replies, the other
+    /// clients of the key are served in a later turn of the event loop.
+    private static final long STREAM_REPLY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final KeyWaits waits;
     private final LongCommands longCommands;
@@ -55,6 +60,7 @@ final class BlockedClientWaker {
     private final RespWriter keyBytes = new RespWriter(ByteBufAllocator.DEFAULT);
     private final Slice key = new Slice();
     private boolean found;
+    private long streamReplyNs;
 
     /// Whether the held locks were taken while clients could write.
     private boolean mayWrite;
@@ -88,11 +94,20 @@ final class BlockedClientWaker {
     void serve(long nowMs) {
         mayWrite = !state.is(ServingState.FOLLOWER | ServingState.LOADING);
         for (var queue = ready.poll(); queue != null; queue = ready.poll()) {
-            pointAt(queue);
-            for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
-                if (!entry.wait.defer(queue) && !serve(entry.wait, queue, nowMs)) {
-                    break;
-                }
+            serveClients(queue, nowMs);
+        }
+    }
+
+    private void serveClients(KeyWaits.Queue queue, long nowMs) {
+        pointAt(queue);
+        streamReplyNs = 0;
+        for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
+            if (streamReplyNs > STREAM_REPLY_NS_MAX) {
+                var _ = entry.wait.session().connection().schedule(() -> waits.retry(queue), 1);
+                return;
+            }
+            if (!entry.wait.defer(queue) && !serve(entry.wait, queue, nowMs)) {
+                return;
             }
         }
     }
@@ -194,9 +209,9 @@ final class BlockedClientWaker {
                 return;
             }
             invalidator.hold();
+            long beganNs = System.nanoTime();
             try {
                 found = false;
-                long beganNs = System.nanoTime();
                 execution.run(call, waiting -> retry(wait, waiting), slot(wait), 0, 0, nowMs);
                 if (found) {
                     timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
@@ -207,6 +222,9 @@ final class BlockedClientWaker {
             } catch (CommandException e) {
                 fail(wait, e);
             } finally {
+                if (wait.awaited().type() == Type.STREAM && wait.request() == null) {
+                    streamReplyNs += System.nanoTime() - beganNs;
+                }
                 reply.clear();
                 invalidator.release();
             }

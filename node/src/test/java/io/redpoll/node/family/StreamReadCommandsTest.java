@@ -2,7 +2,15 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.TestServers;
+import io.redpoll.testing.Await;
+import io.redpoll.testing.RespClient;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 class StreamReadCommandsTest {
@@ -285,5 +293,28 @@ class StreamReadCommandsTest {
                 < $1-0
                 a< …1-0…
                 """);
+    }
+
+    @Test
+    void otherClientsAreServedBetweenTheLongRepliesOfBlockedClients() throws IOException {
+        var blocked = new ArrayList<RespClient>();
+        try (var node = TestServers.start("--io-threads", "1", "--client-output-buffer-limit", "normal 1mb 0 0");
+                var client = new RespClient(node.port())) {
+            client.ask("EVAL \"for i = 1, 100000 do redis.call('XADD', KEYS[1], '*', 'a', 1) end\" 1 big");
+            for (int i = 0; i < 60; i++) {
+                blocked.add(new RespClient(node.port()));
+                blocked.getLast().send("XREAD BLOCK 0 STREAMS s 0");
+            }
+            Await.until("all are blocked", () -> client.info("blocked_clients") == blocked.size());
+
+            client.sendInline("RENAME big s\r\nINFO clients");
+            assertEquals("+OK", client.read());
+            assertTrue(client.read().contains("total_blocking_keys:1"));
+            Await.until("all are served", Duration.ofMinutes(1), () -> client.info("blocked_clients") == 0);
+        } finally {
+            for (var client : blocked) {
+                client.close();
+            }
+        }
     }
 }
