@@ -10,6 +10,7 @@ import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.DispatchControl;
+import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.Session;
@@ -112,6 +113,22 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         long end = address + length;
         long next = read(address, end);
         session.db(db);
+        try {
+            if (requests.count() == 1 && next == end) {
+                var only = find(0);
+                call.begin(session, only, requests, 0);
+                runAlone(only);
+            } else {
+                runTogether(address, next, end);
+            }
+        } finally {
+            requests.shrink();
+        }
+        keyspace.afterReplicatedWrite();
+    }
+
+    /// @param next the address after the commands that are parsed already
+    private void runTogether(long address, long next, long end) {
         lockAll(next, end);
         try {
             if (next == end) {
@@ -124,10 +141,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             }
         } finally {
             held.release();
-            requests.shrink();
             notifier.invalidator().endBatch();
         }
-        keyspace.afterReplicatedWrite();
     }
 
     /// See [Access#releaseCachedBlocks()].
@@ -260,6 +275,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void runAlone(Command command) {
         requireArity(command);
+        var handler = command.prepare(call); // without locks, so that a slow library delays no reader
         if (command.hasOneKey() && call.count() > command.firstKey) {
             held.hold(call.at(command.firstKey).slot());
         } else if (command.hasKeys()) {
@@ -273,7 +289,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             held.holdAll();
         }
         try {
-            runHeld(command);
+            runHeld(command, handler);
         } finally {
             held.release();
             notifier.invalidator().endBatch();
@@ -306,14 +322,6 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Locks the slots of the parsed commands, and of those from `next` on, which it parses in their place.
     private void lockAll(long next, long end) {
-        if (requests.count() == 1 && next == end) {
-            var only = find(0);
-            if (only.hasOneKey() && requests.arguments(0) > only.firstKey) {
-                held.hold(name.point(requests.address(0, only.firstKey), requests.length(0, only.firstKey))
-                        .slot());
-                return;
-            }
-        }
         held.begin();
         boolean everything = addParsedSlots();
         for (long at = next; at < end; ) {
@@ -352,7 +360,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         var command = find(request);
         call.begin(session, command, requests, request);
         requireArity(command);
-        runHeld(command);
+        runHeld(command, command.handler);
     }
 
     private void requireArity(Command command) {
@@ -362,14 +370,14 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         }
     }
 
-    private void runHeld(Command command) {
+    private void runHeld(Command command, Handler handler) {
         access.begin(session.db(), Access.BEFORE_ALL);
         call.memory().awaitRoom(0);
         // Clients may have taken the heap while the command waited for its locks.
         access.requireReplicaHeap((long) CommandMemory.ARGUMENT_BYTES * call.count());
         access.watching(isServed && (notifier.isNeeded() || waits.any()));
         try {
-            run(command, call);
+            run(command, handler, call);
         } catch (CommandException e) {
             if (failed != null) {
                 failed.accept(command.name + ": " + e.getMessage());
@@ -386,9 +394,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// Runs the handler. An exception of the store becomes the error that a client would get.
-    static void run(Command command, Call call) {
+    static void run(Command command, Handler handler, Call call) {
         try {
-            command.handler.run(call);
+            handler.run(call);
         } catch (LoadTooLargeException e) {
             throw e; // as an error, it would only skip the command
         } catch (RuntimeException e) {

@@ -67,7 +67,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         written |= command.isWrite;
         call.begin(session, command, arguments, count);
         access.begin(session.db(), Access.BEFORE_ALL);
-        Applier.run(command, call);
+        Applier.run(command, command.handler, call);
     }
 
     @Override
