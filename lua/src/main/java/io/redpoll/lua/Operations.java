@@ -34,6 +34,7 @@ final class Operations {
             if (handler instanceof LuaFunction) {
                 return callHandler(run, handler, at, key);
             }
+            run.checkpoint(); // a long key takes long to compare
             at = handler;
         }
         throw run.error("loop in gettable");
@@ -64,6 +65,7 @@ final class Operations {
                 callHandler(run, handler, at, key, newValue);
                 return;
             }
+            run.checkpoint(); // a long key takes long to compare
             at = handler;
         }
         throw run.error("loop in settable");
@@ -294,6 +296,10 @@ final class Operations {
     }
 
     private static Double loopNumber(LuaRun run, @Nullable Object value, String what) {
+        if (value instanceof Double number) {
+            return number;
+        }
+        run.checkpoint(); // a long string takes long to convert
         var number = LuaNumbers.asNumber(value);
         if (number == null) {
             throw run.error("'for' " + what + " must be a number");
