@@ -33,6 +33,9 @@ final class KeyWait implements Waiting {
     /// A client with more keys [defers][#defer] retries.
     private static final int FEW_KEYS_MAX = 128;
 
+    /// So does a client for which a change of all keys would parse more bytes.
+    private static final long PARSED_BYTES_MAX = 1 << 20;
+
     private final KeyWaits waits;
     private final Dispatcher home;
     private final Counters counters;
@@ -132,7 +135,8 @@ final class KeyWait implements Waiting {
     /// time for a change of all of them is quadratic. With many keys, further retries therefore take one turn of
     /// the client's event loop each, until none is left.
     synchronized void foundNothing() {
-        if (deferred == null && awaited.lastKey() - awaited.firstKey() >= FEW_KEYS_MAX) {
+        long otherKeys = awaited.lastKey() - awaited.firstKey();
+        if (deferred == null && (otherKeys >= FEW_KEYS_MAX || otherKeys * requestBytes > PARSED_BYTES_MAX)) {
             deferred = new LinkedHashSet<>();
             var _ = session.connection().schedule(this::retryDeferred, 0);
         }
