@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,10 @@ public final class Channels {
     private static final long COMPARED_BYTES_MAX = 1 << 20;
 
     private static final int REPEATED_BYTES_MAX = 1_000;
+    /// A virtual thread, such as that of a peer's message, leaves its carrier after this many compared bytes.
+    /// Otherwise a few of them would delay health checks and elections.
+    private static final long BYTES_PER_PAUSE = 1 << 20;
+
     private static final int BYTES_COMPARED_IN_A_STEP = 50;
 
     /// The most work for one message of [#publishSoon(Slice, Slice)] on the caller's thread. It is low, because
@@ -191,6 +196,7 @@ public final class Channels {
         }
         var matches = new ArrayList<Map.Entry<Name, Set<Subscriber>>>();
         long compared = 0;
+        long pauseAt = Thread.currentThread().isVirtual() ? BYTES_PER_PAUSE : Long.MAX_VALUE;
         try (var buffer = new NameBuffer()) {
             for (var entry : listeners(Kind.PATTERN).entrySet()) {
                 int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_MAX : REPEATED_BYTES_MAX;
@@ -198,6 +204,10 @@ public final class Channels {
                 compared += Math.abs(result);
                 if (result > 0) {
                     matches.add(entry);
+                }
+                if (compared > pauseAt) {
+                    LockSupport.parkNanos(1);
+                    pauseAt = compared + BYTES_PER_PAUSE;
                 }
             }
         }
