@@ -201,6 +201,10 @@ public final class ControlPlane implements AutoCloseable {
         return channels;
     }
 
+    boolean wasRemoved() {
+        return membership.wasRemoved();
+    }
+
     AttachmentService attachment() {
         return attachment;
     }

@@ -62,6 +62,11 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
         }
 
         @Override
+        public boolean wasRemoved() {
+            return plane.wasRemoved();
+        }
+
+        @Override
         public void close() throws IOException {
             plane.close();
         }

@@ -72,6 +72,9 @@ public interface EmbeddedSentinel extends AutoCloseable {
     /// Makes another sentinel the Raft leader if this one leads. May take some seconds.
     void resign();
 
+    /// Whether the group has accepted this sentinel since it started, and has removed it again. Does not block.
+    boolean wasRemoved();
+
     @Override
     void close() throws IOException;
 }

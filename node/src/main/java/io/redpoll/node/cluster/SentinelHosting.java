@@ -239,6 +239,12 @@ public final class SentinelHosting implements AutoCloseable {
                     .anyMatch(entry -> address(entry).equals(address(control.self())));
         } else if (wasListed) {
             wasListed = !tryStartThread(this::end);
+        } else if (isJoining) {
+            var running = sentinel;
+            if (running != null && running.wasRemoved()) {
+                tryStartThread(this::endJoining);
+            }
+            scheduleCheck();
         }
         // New sentinels send a map before they have added themselves to it. A node cannot join a group that it does not
         // know, and would start a second one.
@@ -271,6 +277,7 @@ public final class SentinelHosting implements AutoCloseable {
                     .map(SentinelHosting::address)
                     .toList();
             isJoining = tryStartThread(() -> join(others, leaving));
+            scheduleCheck();
         }
     }
 
@@ -317,12 +324,27 @@ public final class SentinelHosting implements AutoCloseable {
         }
     }
 
+    /// Stops a sentinel that the group has removed before any map listed it, so that this node can start a new one.
+    private synchronized void endJoining() {
+        var running = sentinel;
+        if (running != null && running.wasRemoved()) {
+            end();
+            executor.execute(() -> isJoining = false);
+        }
+    }
+
     /// Schedules another call of [#mapChanged] until each failing node has been down for long enough.
     private void noteFailures(SlotMap slots) {
         failingSinceNs.keySet().removeIf(id -> !isFailing(slots, id));
         slots.map().getSentinelsList().forEach(entry -> noteFailure(slots, entry.getId()));
         candidates.forEach(id -> noteFailure(slots, id));
-        if (!isCheckScheduled && failingSinceNs.keySet().stream().anyMatch(id -> !isDownFor(ABSENCE_NS, id))) {
+        if (failingSinceNs.keySet().stream().anyMatch(id -> !isDownFor(ABSENCE_NS, id))) {
+            scheduleCheck();
+        }
+    }
+
+    private void scheduleCheck() {
+        if (!isCheckScheduled) {
             isCheckScheduled = true;
             executor.schedule(this::checkAgain, CHECK_MS, TimeUnit.MILLISECONDS);
         }

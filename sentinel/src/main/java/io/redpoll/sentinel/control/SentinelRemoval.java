@@ -68,11 +68,13 @@ public final class SentinelRemoval implements StateListener {
     }
 
     private void remove() {
-        var kept = kept(group.state().map());
-        if (!isFirstOf(kept)) {
-            return;
-        }
         try {
+            // A new member replays old maps. catchUp() would apply an entry, and so start another removal.
+            group.catchUpForClient();
+            var kept = kept(group.state().map());
+            if (!isFirstOf(kept)) {
+                return;
+            }
             group.keepOnly(kept.stream()
                     .map(sentinel -> new Member(sentinel.getHost(), sentinel.getPort()))
                     .toList());
