@@ -34,6 +34,10 @@ public final class DiskReserve implements AutoCloseable {
 
     private static final long REFILL_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    /// How long the disk counts as full after an operation has failed although bytes are free, as without inodes.
+    /// The writer of the append-only file tries again much sooner.
+    static final long NO_INODES_NS = TimeUnit.SECONDS.toNanos(2);
+
     /// What a piece is needed for.
     enum Use {
         LOG,
@@ -59,6 +63,7 @@ public final class DiskReserve implements AutoCloseable {
     private long heldBytes;
     private boolean isRefilling;
     private boolean isFull;
+    private long noInodesUntilNs = System.nanoTime();
 
     /// Holds nothing before [#open].
     public DiskReserve(Disk disk, FileProgress file) {
@@ -104,6 +109,9 @@ public final class DiskReserve implements AutoCloseable {
         if (!DiskFullException.isReportedBy(error) && space.freeBytes() >= PIECE_BYTES) {
             throw error;
         }
+        if (use == Use.SMALL_FILE && space.freeBytes() > smallFilesBytes + logBytes) {
+            noInodesUntilNs = System.nanoTime() + NO_INODES_NS;
+        }
         long keptBytes = use == Use.LOG ? smallFilesBytes : 0;
         if (heldBytes <= keptBytes) {
             throw new DiskFullException(error);
@@ -125,7 +133,7 @@ public final class DiskReserve implements AutoCloseable {
     }
 
     private void publish() {
-        boolean isShort = heldBytes < smallFilesBytes + logBytes;
+        boolean isShort = isShort();
         long forLog = Math.max(0, heldBytes - smallFilesBytes);
         file.reserved(logBytes == 0 ? FileProgress.UNLIMITED : (long) (forLog * JOURNAL_BYTES_PER_FILE_BYTE));
         if (isFull != (isShort && logBytes > 0)) {
@@ -139,11 +147,15 @@ public final class DiskReserve implements AutoCloseable {
         }
     }
 
+    private boolean isShort() {
+        return heldBytes < smallFilesBytes + logBytes || System.nanoTime() - noInodesUntilNs < 0;
+    }
+
     private void logChange() {
         if (isFull) {
             LOG.log(
                     Level.WARNING,
-                    "The disk is full: this node refuses writes until about {0} MB are free. Reads continue",
+                    "The disk is full: this node refuses writes until about {0} MB and some inodes are free. Reads continue",
                     Long.toString(Math.ceilDiv((smallFilesBytes + logBytes) * 9 / 8 - heldBytes, 1 << 20)));
         } else {
             LOG.log(Level.INFO, "The disk no longer prevents writes");
@@ -160,7 +172,7 @@ public final class DiskReserve implements AutoCloseable {
         if (isOpen) {
             refill();
         }
-        isRefilling = isOpen && heldBytes < smallFilesBytes + logBytes;
+        isRefilling = isOpen && (isFull || isShort());
         return !isRefilling;
     }
 

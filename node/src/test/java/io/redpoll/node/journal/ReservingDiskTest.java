@@ -1,14 +1,18 @@
 package io.redpoll.node.journal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalDirectives;
 import io.redpoll.node.config.NodeDirectives;
+import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -54,6 +58,31 @@ class ReservingDiskTest {
             new ReservingDisk(busy, reserve).replace(FILE, "text");
 
             assertTrue(disk.exists(FILE));
+        }
+    }
+
+    @Test
+    void writesStayRefusedWhileThereIsNoInode() throws Exception {
+        var withoutInodes = new ForwardingDisk(disk) {
+            @Override
+            public void replace(Path path, String text) throws IOException {
+                throw new FileSystemException(path.toString(), null, "No space left on device");
+            }
+        };
+        var changes = new CopyOnWriteArrayList<Boolean>();
+        var appending = JournalDirectives.of(NodeDirectives.read(List.of("--appendonly", "yes")));
+        try (var journal = new Journal(appending);
+                var reserve = new DiskReserve(withoutInodes, journal.file())) {
+            disk.createDirectories(FILE.getRoot());
+            disk.room(64 << 20);
+            reserve.open(appending, changes::add);
+            var reserving = new ReservingDisk(withoutInodes, reserve);
+
+            long beganNs = System.nanoTime();
+            assertThrows(DiskFullException.class, () -> reserving.replace(FILE, "text"));
+            reserve.configure(appending); // completes the reserve
+            assertTrue(changes.getLast() || System.nanoTime() - beganNs >= DiskReserve.NO_INODES_NS);
+            Await.until("writes are accepted again", () -> !changes.getLast());
         }
     }
 }
