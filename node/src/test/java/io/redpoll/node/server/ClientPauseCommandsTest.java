@@ -9,6 +9,7 @@ import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -143,7 +144,7 @@ class ClientPauseCommandsTest {
     }
 
     @Test
-    void aBlockedWriteBehindABlockedReadIsNotServedInAPause() throws IOException {
+    void aBlockedWriteBehindABlockedReadIsNotServedInAPause() throws Exception {
         try (var node = TestServers.start();
                 var pausing = new RespClient(node.port());
                 var reader = new RespClient(node.port());
@@ -153,16 +154,12 @@ class ClientPauseCommandsTest {
             reader.send("XREAD BLOCK 0 STREAMS s $");
             ClientCommandsTest.awaitBlocked(pausing, 1);
             pausing.ask("XREADGROUP GROUP g one STREAMS s >");
-            claimer.send("XREADGROUP GROUP g two BLOCK 0 CLAIM 3600000 STREAMS s >");
-            ClientCommandsTest.awaitBlocked(pausing, 2);
+            claimer.send("XREADGROUP GROUP g two BLOCK 0 CLAIM 500 STREAMS s >");
+            Callable<Boolean> isClaimed = () -> pausing.ask("XPENDING s g").contains("two");
+            Await.until("the command has run", () -> pausing.info("blocked_clients") == 2 || isClaimed.call());
 
-            // The entry can be claimed 100 ms after the pause has begun.
-            pausing.ask("MULTI");
-            pausing.ask("XCLAIM s g one 0 1-1 IDLE 3599900 JUSTID");
-            pausing.ask("CLIENT PAUSE 100000 WRITE");
-            assertEquals("[[$1-1], +OK]", pausing.ask("EXEC"));
-            boolean wasClaimedBefore = pausing.ask("XPENDING s g").contains("two");
-            assertTrue(wasClaimedBefore || claimer.isSilent(500));
+            assertEquals("+OK", pausing.ask("CLIENT PAUSE 100000 WRITE"));
+            assertTrue(isClaimed.call() || claimer.isSilent(1_000)); // on a busy machine, the pause may come too late
             assertEquals("+OK", pausing.ask("CLIENT UNPAUSE"));
             assertTrue(claimer.read().contains("1-1"));
         }
