@@ -135,7 +135,7 @@ final class KeyWait implements Waiting {
     /// time for a change of all of them is quadratic. With many keys, further retries therefore take one turn of
     /// the client's event loop each, until none is left.
     synchronized void foundNothing() {
-        long otherKeys = awaited.lastKey() - awaited.firstKey();
+        long otherKeys = (long) awaited.lastKey() - awaited.firstKey();
         if (deferred == null && (otherKeys >= FEW_KEYS_MAX || otherKeys * requestBytes > PARSED_BYTES_MAX)) {
             deferred = new LinkedHashSet<>();
             var _ = session.connection().schedule(this::retryDeferred, 0);
