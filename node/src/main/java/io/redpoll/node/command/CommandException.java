@@ -256,6 +256,8 @@ public final class CommandException extends RuntimeException {
     /// This error does not exist in Redis: see docs/differences.md.
     public static final CommandException SCRIPT_LACKS_LOCKS =
             error("Script has written and now needs an undeclared key that another command is using");
+    public static final CommandException SCRIPT_WRITES_STOPPED =
+            error("Writes were stopped while this script ran without declared keys");
     public static final CommandException SAVE_FAILED = new CommandException(
             "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist"
                     + " to disk. Commands that may modify the data set are disabled, because this instance is configured"

@@ -81,7 +81,7 @@ final class ScriptDispatcher implements ScriptCalls {
         bounds = newBounds;
         hasRoom = enoughMemory;
         startedNs = timer.sinceNs();
-        restrictions = newOuter.session().caller() == Caller.MASTER ? 0 : state.restrictions();
+        restrictions = isFromMaster() ? 0 : state.restrictions();
         refusalOfWrites = null;
         written = false;
         published = false;
@@ -98,6 +98,10 @@ final class ScriptDispatcher implements ScriptCalls {
         session.workFor(newOuter.session());
         session.reply().protocol(2);
         session.writtenPosition(0);
+    }
+
+    private boolean isFromMaster() {
+        return outer != null && outer.session().caller() == Caller.MASTER;
     }
 
     void end() {
@@ -184,9 +188,12 @@ final class ScriptDispatcher implements ScriptCalls {
             throw forbidden;
         }
         boolean hadLock = held.holdsAny();
-        requireLocks(command, current);
-        if (!hadLock && held.holdsAny()) {
-            checkAfterFirstLock();
+        try {
+            requireLocks(command, current);
+        } finally { // the script may catch the error, and keeps the lock
+            if (!hadLock && held.holdsAny() && !isFromMaster()) {
+                checkAfterFirstLock();
+            }
         }
         if (command.isWrite && refusalOfWrites != null) {
             timer.refused(command);
@@ -207,7 +214,7 @@ final class ScriptDispatcher implements ScriptCalls {
         if (state.is(ServingState.FOLLOWER)) {
             refusalOfWrites = CommandException.READ_ONLY;
         } else if (state.is(Admission.STOPS_CHANGES | ServingState.BETWEEN_LEADERS)) {
-            refusalOfWrites = CommandException.SCRIPT_LACKS_LOCKS;
+            refusalOfWrites = CommandException.SCRIPT_WRITES_STOPPED;
         }
     }
 

@@ -167,7 +167,7 @@ class ClientPauseCommandsTest {
 
     /// A script that has never used a key holds no lock, so nothing waits for it.
     @ParameterizedTest
-    @CsvSource({"CLIENT PAUSE 100000 WRITE, -ERR Script has written", "REPLICAOF 127.0.0.1 1, -READONLY"})
+    @CsvSource({"CLIENT PAUSE 100000 WRITE, -ERR Writes were stopped", "REPLICAOF 127.0.0.1 1, -READONLY"})
     void aScriptWithoutKeysCannotWriteAfterWritesHaveStopped(String stop, String error) throws IOException {
         var script = "if(ARGV[1]=='idle')then;return(0);end;redis.call('publish','started','');"
                 + "while(redis.call('pubsub','numsub','go')[2]==0)do;end;return(redis.call('set','k','1'))";
