@@ -43,6 +43,7 @@ public final class SentinelHosting implements AutoCloseable {
 
     private static final int ANSWER_MS_MAX = 1_000;
     private static final long CHECK_MS = 1_000;
+    private static final long RETRY_MS = 10_000;
     private static final int THREADS_MAX = 4;
 
     private final ControlLink control;
@@ -329,7 +330,9 @@ public final class SentinelHosting implements AutoCloseable {
         var running = sentinel;
         if (running != null && running.wasRemoved()) {
             end();
-            executor.execute(() -> isJoining = false);
+            if (sentinel == null) {
+                executor.execute(() -> isJoining = false);
+            }
         }
     }
 
@@ -380,7 +383,7 @@ public final class SentinelHosting implements AutoCloseable {
                     Level.WARNING,
                     "This node cannot run a sentinel, although the cluster needs one more: {0}",
                     e.getMessage());
-            executor.execute(() -> isJoining = false);
+            executor.schedule(() -> isJoining = false, RETRY_MS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
