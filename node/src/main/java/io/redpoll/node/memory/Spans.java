@@ -3,6 +3,7 @@ package io.redpoll.node.memory;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.BitSet;
 
 /// Hands out spans, the pieces that blocks of one size are cut from: small ones of 64 KiB, 32 to a region, and
 /// large ones of a whole region.
@@ -47,6 +48,9 @@ final class Spans {
     /// Regions with both free and used small spans.
     private final ArrayDeque<Integer> broken = new ArrayDeque<>();
 
+    /// The regions that have not changed since their free spans were discarded.
+    private final BitSet trimmed = new BitSet();
+
     /// Regions with nothing in use. `warm` regions still have their pages; `cold` regions have returned them to the
     /// system.
     private final ArrayDeque<Integer> warm = new ArrayDeque<>();
@@ -87,6 +91,7 @@ final class Spans {
         }
         int span = Integer.numberOfTrailingZeros(free[region]);
         free[region] &= free[region] - 1;
+        trimmed.clear(region);
         if (free[region] == 0) {
             broken.removeFirst();
         }
@@ -98,6 +103,7 @@ final class Spans {
         int region = space.regionOf(address);
         int span = (int) ((address - space.regionAt(region)) / SMALL_BYTES);
         owners[region * OF_REGION + span] = 0;
+        trimmed.clear(region);
         if (bytes == SMALL_BYTES) {
             int before = free[region];
             free[region] = before | (1 << span);
@@ -128,13 +134,14 @@ final class Spans {
     /// Returns the pages of the free spans in mostly free regions to the system. They still count as reserved.
     synchronized void discardFreeSpans() {
         broken.reversed().stream()
-                .filter(region -> Integer.bitCount(free[region]) >= OF_REGION / 2)
+                .filter(region -> !trimmed.get(region) && Integer.bitCount(free[region]) >= OF_REGION / 2)
                 .filter(region -> !Swap.PROCESS.contains(space.regionAt(region)))
                 .limit(SPARSE_REGIONS_MAX)
                 .forEach(this::discardFreeSpans);
     }
 
     private void discardFreeSpans(int region) {
+        trimmed.set(region);
         space.allowHugePage(space.regionAt(region), false); // otherwise the kernel would fill the gaps again
         for (int spans = free[region]; spans != 0; spans &= spans - 1) {
             space.discard(address(region, Integer.numberOfTrailingZeros(spans)), SMALL_BYTES);
