@@ -146,22 +146,12 @@ class AttackTest {
                 var reply = ask(server, command);
                 return reply.equals(expected.call())
                         ? null
-                        : command + ": " + reply + "\n" + memoryOf(server) + server.log();
+                        : command + ": " + reply + "\n" + ask(server, "INFO memory") + server.log();
             } catch (IOException failed) {
                 server.assertRuns();
                 return command + ": " + failed + "\n" + server.log();
             }
         });
-    }
-
-    private static String memoryOf(Container server) throws IOException {
-        try (var client = server.client("")) {
-            var text = new StringBuilder();
-            for (var field : List.of("used_memory", "allocator_active", "used_memory_buffers", "used_memory_jvm")) {
-                text.append(field).append(':').append(client.info(field)).append('\n');
-            }
-            return text.toString();
-        }
     }
 
     private static String ask(Container server, String command) throws IOException {
