@@ -215,8 +215,14 @@ public final class Config {
         return setting.print(value(setting, from));
     }
 
+    /// The value of one directive, as CONFIG GET shows it; empty for an unknown name.
+    public String text(String name) {
+        var setting = byName.get(name);
+        return setting == null ? "" : print(setting, values);
+    }
+
     /// The value of each directive, as CONFIG GET shows it, under its main name (not its aliases).
-    public SortedMap<String, String> all() {
+    SortedMap<String, String> all() {
         var now = values;
         var all = new TreeMap<String, String>();
         settings.forEach(setting -> all.put(setting.name(), print(setting, now)));

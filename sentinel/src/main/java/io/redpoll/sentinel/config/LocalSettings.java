@@ -81,11 +81,10 @@ public final class LocalSettings {
 
     /// The parameters of SENTINEL CONFIG with their values.
     public Map<String, String> parameters() {
-        var all = values.all();
         var parameters = new LinkedHashMap<String, String>();
-        ALL.declared().forEach(setting -> parameters.put(setting.name(), all.getOrDefault(setting.name(), "")));
+        ALL.declared().forEach(setting -> parameters.put(setting.name(), values.text(setting.name())));
         parameters.remove(DENY_SCRIPTS_RECONFIG.name());
-        parameters.put(LOGLEVEL, directives.config().all().getOrDefault(LOGLEVEL, ""));
+        parameters.put(LOGLEVEL, directives.config().text(LOGLEVEL));
         return parameters;
     }
 

@@ -65,9 +65,10 @@ final class LocalCommands implements Family {
     }
 
     private void get(Call call) {
+        var parameters = settings.parameters();
         var found = new Fields();
         for (int i = 3; i < call.count(); i++) {
-            for (var parameter : settings.parameters().entrySet()) {
+            for (var parameter : parameters.entrySet()) {
                 if (Glob.matches(call.at(i), call.scratch(parameter.getKey()), true)) {
                     found.with(parameter.getKey(), parameter.getValue());
                 }
