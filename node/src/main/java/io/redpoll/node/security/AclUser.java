@@ -1,5 +1,6 @@
 package io.redpoll.node.security;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -7,6 +8,8 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.User;
 import io.redpoll.proto.bytes.Slice;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A user that ACL rules describe. The object stays the same as long as the user exists; sessions refer to it.
@@ -23,6 +26,10 @@ public final class AclUser implements User {
     private volatile boolean isUnrestricted;
 
     private volatile long bytes;
+
+    /// The result of [#words()], which the configuration shares. Each change asks for the words of all users.
+    @GuardedBy("this")
+    private @Nullable List<String> words;
 
     AclUser(String name, AclLog log, Account account) {
         this.name = name;
@@ -46,7 +53,8 @@ public final class AclUser implements User {
         return account;
     }
 
-    void account(Account next) {
+    synchronized void account(Account next) {
+        words = null;
         // A command that runs at the same time is checked by the old rules or by the new ones, but never unchecked.
         isUnrestricted = false;
         account = next;
@@ -59,9 +67,7 @@ public final class AclUser implements User {
     void shrinkAfterRemoval() {
         var fullName = name;
         name = fullName.substring(0, Math.min(fullName.length(), REMOVED_NAME_LENGTH_MAX));
-        if (bytes > REMOVED_BYTES_MAX) {
-            account(Account.NEW);
-        }
+        account(bytes > REMOVED_BYTES_MAX ? Account.NEW : account);
     }
 
     /// The heap that a user takes without its rules. The configuration has a second copy of its text.
@@ -156,6 +162,16 @@ public final class AclUser implements User {
     /// The user's name and rules, as one line.
     String line() {
         return name + " " + account;
+    }
+
+    /// The words of [#line()], decoded as UTF-8; none if the name is not UTF-8.
+    synchronized List<String> words() {
+        if (words == null) {
+            var text = new String(line().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+            var all = List.of(text.split(" "));
+            words = Users.latin(all.getFirst()).equals(name) ? all : List.of();
+        }
+        return words;
     }
 
     /// The user in the format of ACL LIST, which is also the format of a line in the ACL file.

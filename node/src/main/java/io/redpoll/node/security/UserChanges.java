@@ -6,6 +6,7 @@ import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.PendingOutcome;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
+import io.redpoll.node.command.User;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ChangeUsers;
 import io.redpoll.proto.rpc.ClusterUsers;
@@ -14,6 +15,7 @@ import io.redpoll.proto.rpc.ProposalReply;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,6 +26,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Changes the users of a node, and closes connections that lose their permission.
@@ -128,20 +131,10 @@ public final class UserChanges {
             propose(call, () -> removeInCluster(names, removed, table), reply -> reply.integer(removed.get()));
             return;
         }
-        var known = known(names);
-        for (var name : known) {
-            var user = users.remove(name);
-            close(clientsOf(user), call.session());
-        }
+        var removed = users.remove(names);
+        close(clientsOf(removed), call.session());
         changed.run();
-        call.reply().integer(known.size());
-    }
-
-    private List<String> known(List<String> names) {
-        return names.stream()
-                .distinct()
-                .filter(name -> users.find(name) != null)
-                .toList();
+        call.reply().integer(removed.size());
     }
 
     /// ACL LOAD.
@@ -156,7 +149,7 @@ public final class UserChanges {
                 return;
             }
             replaceAll(lines, table, call.session());
-            configured(linesWithout(List.of()));
+            configured(linesWithout(Set.of()));
         } catch (CommandException e) {
             throw from.wrong(" " + e.reason());
         }
@@ -230,7 +223,7 @@ public final class UserChanges {
     /// @param removed receives the number of users that were removed
     CompletableFuture<@Nullable String> removeInCluster(List<String> names, AtomicInteger removed, CommandTable table) {
         return agree(table, 0, change -> {
-            var known = known(names);
+            var known = names.stream().filter(name -> users.find(name) != null).collect(Collectors.toSet());
             removed.set(known.size());
             known.forEach(change::removeLastRules);
             if (!known.isEmpty()) {
@@ -239,7 +232,7 @@ public final class UserChanges {
         });
     }
 
-    private List<String> linesWithout(List<String> names) {
+    private List<String> linesWithout(Set<String> names) {
         return users.all().stream()
                 .filter(user -> !names.contains(user.name()))
                 .map(AclUser::line)
@@ -303,7 +296,7 @@ public final class UserChanges {
         if (record == null || record.edited().isEmpty() || !cluster.isMember() || isPublishing.getAndSet(true)) {
             return;
         }
-        var ignored = agree(table, 0, change -> change.addAllUsers(linesWithout(List.of())))
+        var ignored = agree(table, 0, change -> change.addAllUsers(linesWithout(Set.of())))
                 .whenComplete((refusal, failure) -> {
                     if (refusal != null) {
                         LOG.log(Level.WARNING, "The edited users hold only on this node: {0}", refusal);
@@ -358,7 +351,7 @@ public final class UserChanges {
         var affected = users.replaceAll(lines, table);
         changed.run();
         for (var user : affected) {
-            close(users.find(user.name()) == user ? forbiddenListeners.apply(user) : clientsOf(user), caller);
+            close(users.find(user.name()) == user ? forbiddenListeners.apply(user) : clientsOf(Set.of(user)), caller);
         }
     }
 
@@ -367,8 +360,10 @@ public final class UserChanges {
         return agreed.getVersion() > 0;
     }
 
-    private List<Session> clientsOf(@Nullable AclUser user) {
-        return sessions.all().stream().filter(session -> session.user() == user).toList();
+    private List<Session> clientsOf(Set<? extends User> owners) {
+        return sessions.all().stream()
+                .filter(session -> owners.contains(session.user()))
+                .toList();
     }
 
     /// @param caller the session that made the change; it is closed only after it has got its reply

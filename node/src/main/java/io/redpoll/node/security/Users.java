@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -113,14 +114,9 @@ public final class Users {
     /// Omits users whose name is not UTF-8. In the file, two such names could become the same.
     public List<List<String>> lines() {
         return users.values().stream()
-                .filter(user -> isUtf8(user.name()))
-                .map(user -> user.toString().substring("user ".length()).getBytes(StandardCharsets.ISO_8859_1))
-                .map(line -> List.of(new String(line, StandardCharsets.UTF_8).split(" ")))
+                .map(AclUser::words)
+                .filter(words -> !words.isEmpty())
                 .toList();
-    }
-
-    private static boolean isUtf8(String name) {
-        return name.equals(latin(new String(name.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)));
     }
 
     /// Converts lines of a configuration file to the format of [#replaceAll], which has one character for each byte.
@@ -284,17 +280,18 @@ public final class Users {
         return rules;
     }
 
-    /// Removes a user. The caller must close its connections.
+    /// Removes users. The caller must close their connections.
     ///
-    /// @return the user, null if there was none
-    /// @throws CommandException for the default user
-    public synchronized @Nullable AclUser remove(String name) {
-        if (name.equals(DEFAULT)) {
-            throw CommandException.error("The 'default' user cannot be removed");
-        }
-        var removed = users.remove(name);
-        if (removed != null) {
-            removed.shrinkAfterRemoval();
+    /// @param names without the default user
+    /// @return those that existed
+    synchronized Set<AclUser> remove(List<String> names) {
+        var removed = new HashSet<AclUser>();
+        for (var name : names) {
+            var user = users.remove(name);
+            if (user != null) {
+                user.shrinkAfterRemoval();
+                removed.add(user);
+            }
         }
         updateCharge();
         onChange.run();

@@ -182,7 +182,7 @@ class UsersTest {
         var deleted = users.set(name, List.of("~" + name), TABLE);
         var unlisted = users.set("other", List.of("~" + name), TABLE);
 
-        users.remove(name);
+        users.remove(List.of(name));
         users.replaceAll(List.of(), TABLE);
 
         assertTrue(deleted.line().length() + unlisted.line().length() < 1000);
