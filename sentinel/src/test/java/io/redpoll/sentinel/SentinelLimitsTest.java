@@ -61,6 +61,34 @@ class SentinelLimitsTest {
     }
 
     @Test
+    void slowCommandsAreAnsweredOrRefused() throws IOException {
+        assertTrue(client.ask("COMMAND INFO" + " ping".repeat(1_000)).startsWith("[[$ping"));
+
+        try (var subscriber = new RespClient(port)) {
+            for (int i = 0; i < 400; i++) {
+                subscriber.ask("SUBSCRIBE " + "x".repeat(2_000) + i);
+            }
+            assertRefused("takes too long", "PUBSUB CHANNELS *" + "x".repeat(1_000) + "?z*");
+        }
+    }
+
+    /// The client's timeout ends the test if the work is the product of the arguments and the size of all users.
+    @Test
+    void manyArgumentsDoNotRepeatTheWorkForAllUsers() throws IOException {
+        var names = new StringBuilder();
+        for (int i = 0; i < 1_900; i++) {
+            assertEquals("+OK", client.ask("ACL SETUSER u" + i));
+            names.append(" u").append(i);
+        }
+        for (int i = 0; i < 150; i++) {
+            assertEquals("+OK", client.ask("ACL SETUSER large" + i + " &" + "x".repeat(50_000)));
+        }
+
+        assertEquals("[$loglevel, $notice]", client.ask("SENTINEL CONFIG GET" + " loglevel".repeat(1_900)));
+        assertEquals(":1900", client.ask("ACL DELUSER" + names));
+    }
+
+    @Test
     void longNamesAndHostsAreRefused() throws IOException {
         assertRefused("name is longer", "SENTINEL MONITOR " + "x".repeat(513) + " 127.0.0.1 1 1");
         assertRefused("host is longer", "SENTINEL MONITOR n " + "x".repeat(513) + " 1 1");

@@ -381,7 +381,7 @@ public final class Call implements Arguments {
     ///
     /// @param steps an estimate in units of 100 ns, roughly the number of elements that are read or returned
     public void expect(long steps) {
-        if (steps > STEPS_ON_LOOP_MAX) {
+        if (steps > STEPS_ON_LOOP_MAX && steps > control.stepsOnLoopMax()) {
             if (mayMove()) {
                 throw OffloadException.INSTANCE;
             }

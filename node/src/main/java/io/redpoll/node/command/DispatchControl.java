@@ -45,6 +45,12 @@ public interface DispatchControl {
     /// Shows a command to monitors before it runs, for a command that runs others.
     default void monitored(Call call) {}
 
+    /// The most work that a command may do on its event loop, in the steps of [Call#expect(long)]. Never less than
+    /// [Call#STEPS_ON_LOOP_MAX].
+    default long stepsOnLoopMax() {
+        return Call.STEPS_ON_LOOP_MAX;
+    }
+
     /// Called when the command in progress is slow and cannot restart on a worker thread. If possible, another
     /// thread serves the other clients of the event loop until the command ends.
     default void handOffLoop() {}

@@ -11,6 +11,7 @@ import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.HttpRequestGuard;
+import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.Runner;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.Session;
@@ -36,6 +37,12 @@ final class SentinelRunner implements Runner, DispatchControl {
     private static final int ARGUMENTS_MAX = 2_000;
     private static final int REQUEST_BYTES_MAX = 256 << 10;
 
+    /// 100 ms. A sentinel has no worker threads, so it refuses slower commands.
+    private static final long STEPS_MAX = 1_000_000;
+
+    private static final CommandException TOO_SLOW =
+            CommandException.error("this command takes too long for a sentinel");
+
     private final CommandFinder finder;
 
     /// The state of a node without data and without restrictions, so that commands are admitted as in a node.
@@ -47,7 +54,6 @@ final class SentinelRunner implements Runner, DispatchControl {
     private long nowMs;
 
     SentinelRunner(CommandTable table, Clock clock, AuditLog audit) {
-
         this.finder = new CommandFinder(table, false);
         this.clock = clock;
         this.audit = audit;
@@ -89,6 +95,9 @@ final class SentinelRunner implements Runner, DispatchControl {
         } catch (CommandException error) {
             reply.truncate(mark);
             reply.error(error.wire());
+        } catch (OffloadException tooSlow) {
+            reply.truncate(mark);
+            reply.error(TOO_SLOW.wire());
         }
         session.muteFrom(mark, Admission.repliesByPush(command));
     }
@@ -144,6 +153,11 @@ final class SentinelRunner implements Runner, DispatchControl {
         }
         next.begin(session, command, requests, request);
         return next;
+    }
+
+    @Override
+    public long stepsOnLoopMax() {
+        return STEPS_MAX;
     }
 
     @Override
