@@ -24,6 +24,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Rotates
 class AttackTest {
     private static final Duration RECOVERY = Duration.ofMinutes(2);
+    private static final Pattern FAULT = Pattern.compile("because of a bug|unexpected error|OutOfMemoryError");
     private static final int TLS_PORT = 6380;
     private static final int HTTP_PORT = 9121;
 
@@ -95,7 +97,7 @@ class AttackTest {
             awaitReply(sentinel, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", () -> "[$" + master.host() + ", $6379]");
             for (var container : all) {
                 var log = container.log();
-                assertFalse(log.contains("because of a bug") || log.contains("OutOfMemoryError"), log);
+                assertFalse(FAULT.matcher(log).find(), log);
             }
         }
     }
@@ -141,17 +143,15 @@ class AttackTest {
     }
 
     private static void awaitReply(Container server, String command, Callable<String> expected) {
-        Await.met(RECOVERY, () -> {
-            try {
+        try {
+            Await.met(RECOVERY, () -> {
                 var reply = ask(server, command);
-                return reply.equals(expected.call())
-                        ? null
-                        : command + ": " + reply + "\n" + ask(server, "INFO memory") + server.log();
-            } catch (IOException failed) {
-                server.assertRuns();
-                return command + ": " + failed + "\n" + server.log();
-            }
-        });
+                return reply.equals(expected.call()) ? null : reply + "\n" + ask(server, "INFO memory");
+            });
+        } catch (AssertionError failed) {
+            server.assertRuns();
+            throw new AssertionError(command + "\n" + server.logWithThreads(), failed);
+        }
     }
 
     private static String ask(Container server, String command) throws IOException {

@@ -81,6 +81,13 @@ record Container(String id, int port) implements AutoCloseable {
         return Docker.run("logs", id).output();
     }
 
+    /// Makes the JVM print the stacks of its platform threads, and returns the log with them.
+    String logWithThreads() {
+        Docker.run("kill", "--signal", "QUIT", id);
+        Await.until("the JVM prints its threads", () -> log().contains("JNI global refs"));
+        return log();
+    }
+
     /// Returns a field of the container's description. `field` is in the template language of `docker inspect`.
     String inspect(String field) {
         return Docker.output("inspect", "--format", "{{" + field + "}}", id);
