@@ -14,6 +14,10 @@ import java.util.SplittableRandom;
 /// are skipped, so that a caller that already holds a slot lock never waits.
 final class Eviction {
     private static final int VAIN_MAX = 1000;
+
+    /// Finding no key at all counts as this many vain attempts. It is repeated, because counts change meanwhile.
+    private static final int VAIN_IF_EMPTY = VAIN_MAX / 4;
+
     private static final int TRIES = 16;
     private static final int EVICTED_AT_ONCE = 16;
     private static final long STEP_NS = 50_000;
@@ -76,7 +80,8 @@ final class Eviction {
         wasLockedBriefly = false;
         access.begin(chooseDatabase(policy), access.nowMs());
         while (vain < VAIN_MAX && keyspace.isOverLimitExactly() && !access.isListenerBehind()) {
-            if (evictOne(policy)) {
+            int slot = chooseSlot(policy.onlyVolatile() ? table.database().volatiles : table.database().counts);
+            if (slot >= 0 && evictOne(slot, policy)) {
                 vain = 0;
                 wasLockedBriefly = false;
                 evicted++;
@@ -87,8 +92,10 @@ final class Eviction {
                     break;
                 }
             } else {
-                vain++;
-                access.begin(chooseDatabase(policy), access.nowMs());
+                vain += slot < 0 ? VAIN_IF_EMPTY : 1;
+                if (vain < VAIN_MAX && (slot < 0 || vain % TRIES == 1)) { // rarely, because it counts all databases
+                    access.begin(chooseDatabase(policy), access.nowMs());
+                }
             }
         }
         access.begin(before, access.nowMs());
@@ -122,11 +129,9 @@ final class Eviction {
         return chosen;
     }
 
-    private boolean evictOne(EvictionPolicy policy) {
-        var database = table.database();
-        int slot = chooseSlot(policy.onlyVolatile() ? database.volatiles : database.counts);
-        if (slot < 0 || !keyspace.locks().tryLock(slot)) {
-            wasLockedBriefly |= slot >= 0 && !keyspace.locks().isHeldForLong(slot);
+    private boolean evictOne(int slot, EvictionPolicy policy) {
+        if (!keyspace.locks().tryLock(slot)) {
+            wasLockedBriefly |= !keyspace.locks().isHeldForLong(slot);
             return false;
         }
         try {

@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -76,6 +77,22 @@ class EvictionTest {
         store.config.maxmemoryBytes(0).policy(EvictionPolicy.ALLKEYS_LRU);
         assertTrue(store.keyspace.evict(store.access));
         assertEquals(KEYS, store.keyspace.size(0));
+    }
+
+    /// Each search took 0.3 s when it counted all databases a thousand times.
+    @Test
+    @Timeout(30)
+    void searchEndsSoonIfNoKeyExpires() {
+        for (int database = 0; database < 16; database++) {
+            store.database = database;
+            store.set("key", "expires", 2_000_000);
+            store.set("key", "stays", Strings.NO_EXPIRY);
+        }
+        store.config.maxmemoryBytes(1).policy(EvictionPolicy.VOLATILE_LRU);
+
+        for (int i = 0; i < 500; i++) {
+            assertFalse(store.keyspace.evict(store.access));
+        }
     }
 
     @Test
