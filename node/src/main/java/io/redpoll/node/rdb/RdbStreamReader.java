@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// that is not justified by the size of the input. Pending entries of a group take 32 bytes each, outside the heap,
 /// while the group is read.
 ///
-/// Entries, pending entries, groups and consumers must be in order, as Redis writes them. That makes it possible to
-/// detect duplicates.
+/// Entries, pending entries, groups, consumers and producers must be in order, as Redis writes them. That makes it
+/// possible to detect duplicates.
 final class RdbStreamReader implements AutoCloseable {
     private static final int DELETED = 1;
     private static final int SAME_FIELDS = 2;
@@ -85,7 +85,7 @@ final class RdbStreamReader implements AutoCloseable {
         sink.producers(seconds, idsMax, 0, 0);
         groupNames.begin();
         for (long producers = from.count(); producers > 0; producers--) {
-            var producer = groupNames.any(from);
+            var producer = groupNames.next(from);
             for (long ids = from.count(); ids > 0; ids--) {
                 var id = from.string(text);
                 if (producer.isEmpty() || id.isEmpty()) {
@@ -283,11 +283,6 @@ final class RdbStreamReader implements AutoCloseable {
 
         void begin() {
             last = null;
-        }
-
-        /// Reads a name without checking its order.
-        Slice any(RdbReader from) throws RdbException {
-            return from.string(current);
         }
 
         Slice next(RdbReader from) throws RdbException {

@@ -3,6 +3,7 @@ package io.redpoll.node.recovery;
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.testing.Need.REAL_SERVER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisDataException;
 
 class DumpCommandsTest {
     private static final byte[] KEY = "k".getBytes(StandardCharsets.US_ASCII);
@@ -154,6 +156,21 @@ class DumpCommandsTest {
             assertTrue(ask(ours, "XINFO", "STREAM", "k").contains(ids));
             ours.restore("copy".getBytes(StandardCharsets.US_ASCII), 0, ours.dump(KEY));
             assertTrue(ask(ours, "XINFO", "STREAM", "copy").contains("iids-added, 1"));
+        }
+    }
+
+    /// In descending order, many of them would take quadratic time.
+    @Test
+    void producersMustBeInOrder() {
+        var head = "1a" + "00".repeat(10) + "40644064" + "02";
+        var tail = "0000" + "0d00" + "00".repeat(8);
+        var first = "0161" + "01" + "0169" + "0100";
+        var second = "0162" + "01" + "0169" + "0200";
+        try (var ours = new Jedis("127.0.0.1", TestServers.nodePort())) {
+            ours.flushAll();
+            var descending = HexFormat.of().parseHex(head + second + first + tail);
+            assertThrows(JedisDataException.class, () -> ours.restore(KEY, 0, descending));
+            assertEquals("OK", ours.restore(KEY, 0, HexFormat.of().parseHex(head + first + second + tail)));
         }
     }
 
