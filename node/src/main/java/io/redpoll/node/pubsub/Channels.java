@@ -1,5 +1,6 @@
 package io.redpoll.node.pubsub;
 
+import com.google.common.primitives.Bytes;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
@@ -58,6 +60,13 @@ public final class Channels {
     private final LongSupplier unsentBytesMax;
     private final Map<Kind, Map<Name, Set<Subscriber>>> listeners = new EnumMap<>(Kind.class);
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
+
+    /// The length of all patterns together.
+    private final AtomicLong patternBytes = new AtomicLong();
+
+    /// The part of it that follows a pattern's first `*`, and may be compared again for each byte of a channel's
+    /// name.
+    private final AtomicLong bytesAfterStars = new AtomicLong();
 
     /// Striped locks, selected by the hash of the channel's name. A lock is held while a message is delivered, so that
     /// all subscribers get the messages in the same order.
@@ -144,7 +153,10 @@ public final class Channels {
 
     /// An upper estimate of the work to compare a channel's name with all patterns, in units of 100 ns.
     long matchingSteps(Slice channel) {
-        return patternCount() * (1L + channel.length() / BYTES_COMPARED_IN_A_STEP);
+        long count = patternCount();
+        long repeatedMax = COMPARED_BYTES_MAX + Glob.REPEATED_MAX + count * REPEATED_BYTES_MAX;
+        long repeated = Math.min(bytesAfterStars.get() * channel.length(), repeatedMax);
+        return count + (count * channel.length() + patternBytes.get() + repeated) / BYTES_COMPARED_IN_A_STEP;
     }
 
     /// The work of waiting for room for a message: too much for an event loop if the queue is nearly full.
@@ -232,7 +244,11 @@ public final class Channels {
             session.hold(heapBytes(name));
             subscriber.to(kind).add(name);
             listeners(kind).compute(name, (same, before) -> {
-                var set = before == null ? new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet) : before;
+                var set = before;
+                if (set == null) {
+                    set = new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet);
+                    countBytes(kind, name, 1);
+                }
                 set.add(subscriber);
                 return set;
             });
@@ -262,8 +278,22 @@ public final class Channels {
     private void forget(Subscriber subscriber, Kind kind, Name name) {
         listeners(kind).computeIfPresent(name, (same, set) -> {
             set.remove(subscriber);
-            return set.isEmpty() ? null : set;
+            if (!set.isEmpty()) {
+                return set;
+            }
+            countBytes(kind, name, -1);
+            return null;
         });
+    }
+
+    /// @param sign 1 if the name got its first subscriber; -1 if it lost its last
+    private void countBytes(Kind kind, Name name, long sign) {
+        if (kind == Kind.PATTERN) {
+            var bytes = name.bytes();
+            int star = Bytes.indexOf(bytes, (byte) '*');
+            patternBytes.addAndGet(sign * bytes.length);
+            bytesAfterStars.addAndGet(star < 0 ? 0 : sign * (bytes.length - star - 1));
+        }
     }
 
     /// The session's subscriptions, in the order in which they were made. On the session's event loop.

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.command.Call;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
 import io.redpoll.proto.bytes.Slice;
@@ -36,6 +37,19 @@ class ChannelsTest {
         assertEquals(1, other.session.subscriptions());
         assertEquals(1, channels.publishInShard(Slice.of("stays"), Slice.of("m")));
         assertEquals(0, channels.publishInShard(Slice.of("goes"), Slice.of("m")));
+    }
+
+    @Test
+    void fewLongPatternsCountAsMuchWorkUntilTheyAreRemoved() {
+        var session = new Listener(2).session;
+        var channel = Slice.of("c".repeat(50));
+        for (int i = 0; i < 10; i++) {
+            channels.subscribe(session, Kind.PATTERN, Name.of(Slice.of("*[" + "!".repeat(4_000) + "]" + i)));
+        }
+        assertTrue(channels.matchingSteps(channel) > Call.STEPS_ON_LOOP_MAX);
+
+        channels.unsubscribeAll(session);
+        assertEquals(0, channels.matchingSteps(channel));
     }
 
     @Test
