@@ -56,6 +56,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final boolean isServed;
     private final Access access;
     private final HeldSlots held;
+    private final LongCommands longCommands;
     private final Call call;
     private final Session session;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
@@ -66,6 +67,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final ReceivedLibraries libraries = new ReceivedLibraries();
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript script;
+
+    /// Set while a slow record holds locks.
+    private LongCommands.@Nullable Running slow;
 
     /// Creates an applier for journal records that this version wrote, in which every command succeeds.
     ///
@@ -91,7 +95,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         this.waits = shared.keyWaits();
         this.isServed = keyspace == shared.keyspace();
         this.access = keyspace.access();
-        this.held = new HeldSlots(keyspace.locks(), shared.longCommands());
+        this.longCommands = shared.longCommands();
+        this.held = new HeldSlots(keyspace.locks(), longCommands);
         held.bePatient();
         this.session = Session.within(
                 Caller.REPLAY, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
@@ -130,18 +135,38 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// @param next the address after the commands that are parsed already
     private void runTogether(long address, long next, long end) {
         lockAll(next, end);
+        long beganNs = System.nanoTime();
         try {
             if (next == end) {
-                runParsed();
+                runParsed(beganNs);
             } else {
                 for (long at = address; at < end; ) {
                     at = read(at, end);
-                    runParsed();
+                    runParsed(beganNs);
                 }
             }
         } finally {
-            held.release();
-            notifier.invalidator().endBatch();
+            release();
+        }
+    }
+
+    /// Tells the event loops not to wait for the locks of this record. They hold only its readers back.
+    @Override
+    public void handOffLoop() {
+        if (slow == null && isServed && held.holdsAny()) {
+            slow = longCommands.begin(held.holdsAll());
+            held.keepForLong();
+        }
+    }
+
+    private void release() {
+        held.release();
+        notifier.invalidator().endBatch();
+        var ended = slow;
+        if (ended != null) {
+            slow = null;
+            held.keepBriefly();
+            ended.end();
         }
     }
 
@@ -291,8 +316,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         try {
             runHeld(command, handler);
         } finally {
-            held.release();
-            notifier.invalidator().endBatch();
+            release();
         }
     }
 
@@ -350,8 +374,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         return everything;
     }
 
-    private void runParsed() {
+    private void runParsed(long beganNs) {
         for (int i = 0; i < requests.count(); i++) {
+            if (System.nanoTime() - beganNs > TransactionDispatcher.ON_LOOP_NS_MAX) {
+                handOffLoop();
+            }
             run(i);
         }
     }
@@ -376,6 +403,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         // Clients may have taken the heap while the command waited for its locks.
         access.requireReplicaHeap((long) CommandMemory.ARGUMENT_BYTES * call.count());
         access.watching(isServed && (notifier.isNeeded() || waits.any()));
+        if (call.count() > Dispatcher.ARGUMENTS_ON_LOOP_MAX) {
+            handOffLoop();
+        }
         try {
             run(command, handler, call);
         } catch (CommandException e) {
@@ -414,7 +444,13 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
+    public void removingMany() {
+        handOffLoop();
+    }
+
+    @Override
     public void copying(long bytes) {
+        call.expectBytes(bytes);
         call.memory().awaitRoom(bytes);
     }
 

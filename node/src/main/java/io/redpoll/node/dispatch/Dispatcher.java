@@ -48,7 +48,7 @@ public final class Dispatcher implements Runner {
     private static final long BATCH_NS_MAX = TimeUnit.MILLISECONDS.toNanos(1);
 
     /// Commands with more arguments run on a worker thread: each argument may take several hundred nanoseconds.
-    private static final int ARGUMENTS_ON_LOOP_MAX = 2000;
+    static final int ARGUMENTS_ON_LOOP_MAX = 2000;
 
     /// The argument limit for commands that cannot move to a worker thread. CLUSTER ADDSLOTS needs one argument per
     /// slot.
@@ -56,6 +56,9 @@ public final class Dispatcher implements Runner {
 
     /// How long to wait before checking again for a newer cluster map, for the end of a MIGRATE, or for memory.
     private static final long ROUTE_RETRY_MS = 2;
+
+    /// How long reads do not try to evict after an eviction has failed. A vain search takes far longer than a read.
+    private static final long EVICTION_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final CommandFinder finder;
 
@@ -98,6 +101,7 @@ public final class Dispatcher implements Runner {
     private Slice[] touched = new Slice[64];
     private long nowMs;
     private long batchBeganNs;
+    private long evictionFailedNs = System.nanoTime() - EVICTION_RETRY_NS;
 
     /// The session's journal position before the current command. Only used in assertions.
     private long writtenBefore;
@@ -499,8 +503,12 @@ public final class Dispatcher implements Runner {
         var command = call.command();
         var session = call.session();
         boolean isShort = isShort(session);
-        if (command.group() == Group.SCRIPTING && keyspace.isOverLimit()) {
-            requireRoomForEvents();
+        if (command.group() == Group.SCRIPTING) {
+            if (keyspace.isOverLimit()) {
+                requireRoomForEvents();
+            }
+        } else if (batchBeganNs - evictionFailedNs < EVICTION_RETRY_NS && command.isRead && !isShort) {
+            return;
         }
         makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && needsMemory(command)), session);
         if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
@@ -520,7 +528,11 @@ public final class Dispatcher implements Runner {
         }
         held.release();
         access.begin(0, nowMs);
-        hasRoom = shared.makeRoom(access) && !isShort;
+        boolean hasEvicted = shared.makeRoom(access);
+        if (!hasEvicted) {
+            evictionFailedNs = batchBeganNs;
+        }
+        hasRoom = hasEvicted && !isShort;
         // Invalidations of evicted keys precede the reply, and are sent even if the command fails.
         mark = session.reply().size();
         if (!hasRoom && grows) {

@@ -22,6 +22,7 @@ import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Runs transactions: commands are queued after MULTI, and run one after the other at EXEC, with all their keys locked.
@@ -33,6 +34,9 @@ final class TransactionDispatcher {
 
     /// The most elements that SCAN and similar commands look at if no count is given.
     private static final long COUNT_BY_DEFAULT = 10;
+
+    /// A transaction that runs for longer was underestimated, and hands off its event loop.
+    static final long ON_LOOP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final Dispatcher dispatcher;
     private final ServingState state;
@@ -340,8 +344,12 @@ final class TransactionDispatcher {
         session.reply().array(queued.count());
         dispatcher.beginGroup();
         long entered = timer.enter();
+        long beganNs = timer.sinceNs();
         try {
             for (int i = 0; i < queued.count(); i++) {
+                if (timer.sinceNs() - beganNs > ON_LOOP_NS_MAX) {
+                    dispatcher.handoff().begin();
+                }
                 runOne(session, i);
                 if (session.outputRefusals() != refusals) {
                     session.reply().truncate(mark); // the client is closed, but all its commands must run

@@ -37,6 +37,7 @@ final class ManualLoop {
         private final Dispatcher dispatcher;
         private final RespWriter reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         final Session session = new Session(1, this, reply, 0);
+        private boolean mayHandOff;
 
         private Client(Dispatcher dispatcher) {
             super("here");
@@ -62,6 +63,16 @@ final class ManualLoop {
             var text = bytes.toString(StandardCharsets.UTF_8);
             bytes.release();
             return text.strip();
+        }
+
+        /// Lets its commands hand off the loop. No other thread runs it meanwhile.
+        void allowHandoff() {
+            mayHandOff = true;
+        }
+
+        @Override
+        public boolean mayHandOffLoop() {
+            return mayHandOff;
         }
 
         @Override

@@ -1,0 +1,111 @@
+package io.redpoll.node.dispatch;
+
+import static io.redpoll.node.command.Command.writes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Command;
+import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.command.Family;
+import io.redpoll.node.config.JournalConfig;
+import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.family.StringCommands;
+import io.redpoll.node.journal.Journal;
+import io.redpoll.node.memory.Slab;
+import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.proto.bytes.Slice;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Event loops do not wait for the locks of a transaction or a replicated record that turns out to be slow.
+class UnderestimatedWorkTest {
+    private final Slab slab = new Slab(1L << 34);
+    private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
+    private final DispatchContext dispatch = DispatchContexts.of(
+            new ServingState(false, TwoNodes.SELF),
+            keyspace,
+            new Journal(JournalConfig.defaults(Path.of("."))),
+            slab,
+            Clock.SYSTEM);
+    private final ManualLoop loop = new ManualLoop();
+
+    /// For each call of SLOW, whether other threads knew at its end that they must not wait.
+    private final List<Boolean> wasKnown = new ArrayList<>();
+
+    @BeforeEach
+    void declareCommands() {
+        dispatch.commands(CommandTable.of(new StringCommands(() -> 1 << 20), new TransactionCommands(), new Slow()));
+    }
+
+    @AfterEach
+    void close() {
+        keyspace.close();
+    }
+
+    @Test
+    void transactionHandsOffItsLoop() {
+        var client = loop.client(dispatch);
+        client.allowHandoff();
+
+        List.of("MULTI", "SLOW k 0", "SLOW k 0", "EXEC").forEach(client::ask);
+
+        assertTrue(wasKnown.getLast());
+        assertFalse(dispatch.longCommands().any());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SLOW k 1000000\r\n", "SLOW k 0\r\nSLOW k 0\r\n"})
+    void recordHoldsBackOnlyItsReaders(String commands) {
+        try (var applier = new Applier(dispatch, keyspace)) {
+            var record = Slice.of(encoded(commands));
+            applier.apply(0, record.address(), record.length());
+        }
+
+        assertTrue(wasKnown.getLast());
+        assertFalse(dispatch.longCommands().any());
+        assertEquals("$-1", loop.client(dispatch).ask("GET k"));
+    }
+
+    private static String encoded(String commands) {
+        var resp = new StringBuilder();
+        commands.lines().map(line -> line.split(" ", -1)).forEach(words -> {
+            resp.append("*").append(words.length).append("\r\n");
+            for (var word : words) {
+                resp.append("$")
+                        .append(word.length())
+                        .append("\r\n")
+                        .append(word)
+                        .append("\r\n");
+            }
+        });
+        return resp.toString();
+    }
+
+    private final class Slow implements Family {
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command slow = writes("slow key steps:integer")
+                .does("Announces some work, and takes longer than an event loop allows.")
+                .since("1.0.0", "O(1)")
+                .by(this::slow);
+
+        void slow(Call call) {
+            call.expect(call.longAt(2));
+            long beganNs = System.nanoTime();
+            while (System.nanoTime() - beganNs <= TransactionDispatcher.ON_LOOP_NS_MAX) {
+                Thread.onSpinWait();
+            }
+            wasKnown.add(keyspace.locks().isHeldForLong(call.at(1).slot()));
+            call.reply().ok();
+        }
+    }
+}
