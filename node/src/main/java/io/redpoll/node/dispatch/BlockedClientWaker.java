@@ -39,8 +39,11 @@ final class BlockedClientWaker {
     private static final long UNDELIVERED_BYTES_MAX = 8 << 20;
 
     /// Any number of clients can read the same entries of a stream. After this time for their replies, the other
-    /// clients of the key are served in a later turn of the event loop.
+    /// clients of streams are served in a later turn of the event loop.
     private static final long STREAM_REPLY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /// Each nanosecond of other work allows this many for further replies.
+    private static final int STREAM_REPLY_NS_PER_NS = 10;
 
     private final KeyWaits waits;
     private final LongCommands longCommands;
@@ -60,7 +63,11 @@ final class BlockedClientWaker {
     private final RespWriter keyBytes = new RespWriter(ByteBufAllocator.DEFAULT);
     private final Slice key = new Slice();
     private boolean found;
+
+    /// The time that recent replies from streams took, and when the last one ended.
     private long streamReplyNs;
+
+    private long streamRepliedNs = System.nanoTime();
 
     /// Whether the held locks were taken while clients could write.
     private boolean mayWrite;
@@ -100,9 +107,9 @@ final class BlockedClientWaker {
 
     private void serveClients(KeyWaits.Queue queue, long nowMs) {
         pointAt(queue);
-        streamReplyNs = 0;
         for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
-            if (streamReplyNs > STREAM_REPLY_NS_MAX) {
+            if (entry.wait.awaited().type() == Type.STREAM
+                    && streamReplyNsAt(System.nanoTime()) > STREAM_REPLY_NS_MAX) {
                 var _ = entry.wait.session().connection().schedule(() -> waits.retry(queue), 1);
                 return;
             }
@@ -110,6 +117,10 @@ final class BlockedClientWaker {
                 return;
             }
         }
+    }
+
+    private long streamReplyNsAt(long nowNs) {
+        return Math.max(0, streamReplyNs - STREAM_REPLY_NS_PER_NS * (nowNs - streamRepliedNs));
     }
 
     /// Serves one client from a key that it has [deferred][KeyWait#defer]. On entry, this thread holds no locks.
@@ -223,7 +234,9 @@ final class BlockedClientWaker {
                 fail(wait, e);
             } finally {
                 if (wait.awaited().type() == Type.STREAM && wait.request() == null) {
-                    streamReplyNs += System.nanoTime() - beganNs;
+                    long earlierNs = streamReplyNsAt(beganNs);
+                    streamRepliedNs = System.nanoTime();
+                    streamReplyNs = earlierNs + streamRepliedNs - beganNs;
                 }
                 reply.clear();
                 invalidator.release();
