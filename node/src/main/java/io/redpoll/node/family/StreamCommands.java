@@ -13,7 +13,6 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
-import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.StreamEntries;
 import io.redpoll.node.store.StreamId;
@@ -260,6 +259,7 @@ public final class StreamCommands implements Family {
             return;
         }
         var ids = idsFrom(call, 2, call.count());
+        call.expect(ids.length * stream.lookupSteps());
         int deleted = 0;
         for (var id : ids) {
             if (stream.delete(id)) {
@@ -293,6 +293,8 @@ public final class StreamCommands implements Family {
         boolean exists = stream.claim(call.at(1));
         if (exists && asked.references != References.KEEP) {
             StreamTrimOptions.expectLookups(call, asked.ids.length);
+        } else if (exists) {
+            call.expect(asked.ids.length * stream.lookupSteps());
         }
         call.reply().array(asked.ids.length);
         for (var id : asked.ids) {
@@ -399,8 +401,7 @@ public final class StreamCommands implements Family {
             throw CommandException.NO_SUCH_KEY;
         }
         var content = stream.content();
-        boolean isReplayed = call.nowMs() == Access.BEFORE_ALL; // former versions accepted it
-        if (id.isBefore(content.deleted()) && !isReplayed) {
+        if (id.isBefore(content.deleted()) && !call.isFromServer()) { // former versions accepted it
             throw CommandException.SETID_BEFORE_PRESENT_DELETED;
         }
         if (content.length() > 0) {

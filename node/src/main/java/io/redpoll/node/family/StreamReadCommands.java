@@ -160,9 +160,24 @@ public final class StreamReadCommands implements Family {
             after = new StreamId[streams];
             nextIdleMs = new long[streams];
             Arrays.fill(nextIdleMs, Long.MAX_VALUE);
+            long steps = 0;
             for (int i = 0; i < streams; i++) {
                 after[i] = after(call, i);
+                steps += lookupSteps(call, after[i]);
+                call.expect(steps);
             }
+        }
+
+        /// The work of finding the entry after an id in the opened stream. There is none for a reader that is up to
+        /// date, so it stays on its event loop, where it can block.
+        private long lookupSteps(Call call, @Nullable StreamId id) {
+            var stream = call.streams();
+            if (!stream.exists() || stream.lookupSteps() == 0) {
+                return 0;
+            }
+            var group = id == null ? stream.content().group(call.at(groupAt)) : null;
+            var from = group == null ? id : group.last();
+            return from != null && from.isBefore(stream.content().last()) ? stream.lookupSteps() : 0;
         }
 
         void reserve(Call call) {

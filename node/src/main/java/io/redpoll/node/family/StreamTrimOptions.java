@@ -185,9 +185,11 @@ final class StreamTrimOptions {
         }
     }
 
-    /// Reports the work of looking up this many entries in each group of the opened stream.
+    /// Reports the work of looking up this many entries in the opened stream and each of its groups.
     static void expectLookups(Call call, long entries) {
-        call.expect(entries * (STEPS_TO_FORGET + (long) call.streams().content().groups()));
+        var stream = call.streams();
+        call.expect(entries
+                * (STEPS_TO_FORGET + stream.lookupSteps() + stream.content().groups()));
     }
 
     /// @param limits the settings from which the default LIMIT of an approximate trim is computed

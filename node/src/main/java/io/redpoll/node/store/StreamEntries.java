@@ -57,7 +57,11 @@ public final class StreamEntries {
     StreamEntries open(CountedTree tree, long root, StreamId from, StreamId to) {
         limit(from, to);
         isBackward = false;
-        if (begin(root)) {
+        if (StreamId.compare(
+                        fromMs, fromSeq, StreamRoot.ms(root, StreamRoot.LAST), StreamRoot.seq(root, StreamRoot.LAST))
+                > 0) {
+            chunk = 0; // the usual case for a reader that is up to date
+        } else if (begin(root)) {
             long chunks = StreamRoot.chunks(root);
             if (!tree.atMost(chunks, from.ms(), from.seq(), cursor)) {
                 cursor.first(chunks);

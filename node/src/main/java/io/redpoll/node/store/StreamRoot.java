@@ -15,13 +15,14 @@ import io.redpoll.proto.bytes.Memory;
 ///        72  long  consumer groups: [NamedBlocks], or 0
 ///        80  long  producers that add entries only once: [StreamProducers], or 0
 ///        88  id    of the only chunk
-///       104        the only chunk: a [StreamChunk]
+///       104  long  fields of the widest entry that was ever added
+///       112        the only chunk: a [StreamChunk]
 /// id      long milliseconds · long number within them
 /// ```
 ///
 /// So a small stream needs only one block of memory.
 final class StreamRoot {
-    static final int BYTES = 104;
+    static final int BYTES = 112;
 
     static final long NO_CHUNK = 0;
     static final long CHUNK_BEHIND = 1;
@@ -36,6 +37,7 @@ final class StreamRoot {
     private static final int GROUPS = 72;
     private static final int PRODUCERS = 80;
     private static final int CHUNK_ID = 88;
+    private static final int WIDEST = 104;
 
     private StreamRoot() {}
 
@@ -78,6 +80,14 @@ final class StreamRoot {
 
     static void setAdded(long root, long added) {
         Memory.putLong(root + ADDED, added);
+    }
+
+    static long widest(long root) {
+        return Memory.getLong(root + WIDEST);
+    }
+
+    static void setWidest(long root, long fields) {
+        Memory.putLong(root + WIDEST, fields);
     }
 
     static long chunks(long root) {

@@ -27,6 +27,8 @@ public final class Streams {
     /// plus the chunk's if it is the first entry.
     private static final int ENTRY_NUMBERS = 12;
 
+    private static final int FIELDS_SKIPPED_IN_A_STEP = 10;
+
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
@@ -152,6 +154,12 @@ public final class Streams {
         return changedEntries.open(tree, root(), id, id).next();
     }
 
+    /// The most work, in units of 100 ns, that wide entries add to the search for an id. A search walks over all
+    /// their fields. The stream must exist.
+    public long lookupSteps() {
+        return StreamRoot.widest(root()) / FIELDS_SKIPPED_IN_A_STEP;
+    }
+
     /// Creates an empty stream at the claimed key, which does not exist.
     public void create() {
         table.create(key, KIND, StreamRoot.BYTES, Strings.NO_EXPIRY);
@@ -196,6 +204,7 @@ public final class Streams {
             StreamRoot.setId(root, StreamRoot.FIRST, id.ms(), id.seq());
         }
         StreamRoot.setLength(root, StreamRoot.length(root) + 1);
+        StreamRoot.setWidest(root, Math.max(StreamRoot.widest(root), pairs));
         StreamRoot.setAdded(root, incremented(StreamRoot.added(root)));
         StreamRoot.setId(root, StreamRoot.LAST, id.ms(), id.seq());
     }
@@ -476,11 +485,14 @@ public final class Streams {
     }
 
     /// Sets the metadata of the current stream.
+    ///
+    /// @param deleted lowered to `last` if it is greater, because XSETID could not restore that
     public void set(StreamId last, long added, StreamId deleted) {
         changes++;
         StreamRoot.setId(root(), StreamRoot.LAST, last.ms(), last.seq());
         StreamRoot.setAdded(root(), Math.max(added, StreamRoot.length(root()))); // RESTORE may pass any number
-        StreamRoot.setId(root(), StreamRoot.DELETED, deleted.ms(), deleted.seq());
+        var lower = deleted.isAfter(last) ? last : deleted;
+        StreamRoot.setId(root(), StreamRoot.DELETED, lower.ms(), lower.seq());
         groups.limitReads();
     }
 

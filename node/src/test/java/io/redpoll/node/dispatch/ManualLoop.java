@@ -38,6 +38,7 @@ final class ManualLoop {
         private final RespWriter reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         final Session session = new Session(1, this, reply, 0);
         private boolean mayHandOff;
+        private boolean hasHandedOff;
 
         private Client(Dispatcher dispatcher) {
             super("here");
@@ -73,6 +74,15 @@ final class ManualLoop {
         @Override
         public boolean mayHandOffLoop() {
             return mayHandOff;
+        }
+
+        @Override
+        public void handOffLoop() {
+            hasHandedOff = true;
+        }
+
+        boolean hasHandedOff() {
+            return hasHandedOff;
         }
 
         @Override

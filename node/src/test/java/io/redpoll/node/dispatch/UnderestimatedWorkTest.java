@@ -12,6 +12,10 @@ import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.family.StreamCommands;
+import io.redpoll.node.family.StreamGroupCommands;
+import io.redpoll.node.family.StreamPendingCommands;
+import io.redpoll.node.family.StreamReadCommands;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
@@ -44,7 +48,14 @@ class UnderestimatedWorkTest {
 
     @BeforeEach
     void declareCommands() {
-        dispatch.commands(CommandTable.of(new StringCommands(() -> 1 << 20), new TransactionCommands(), new Slow()));
+        dispatch.commands(CommandTable.of(
+                new StringCommands(() -> 1 << 20),
+                new StreamCommands(),
+                new StreamReadCommands(),
+                new StreamGroupCommands(),
+                new StreamPendingCommands(),
+                new TransactionCommands(),
+                new Slow()));
     }
 
     @AfterEach
@@ -74,6 +85,28 @@ class UnderestimatedWorkTest {
         assertTrue(wasKnown.getLast());
         assertFalse(dispatch.longCommands().any());
         assertEquals("$-1", loop.client(dispatch).ask("GET k"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "XDEL s MANY",
+                "XDELEX s IDS 100 MANY",
+                "XACKDEL s g IDS 100 MANY",
+                "XCLAIM s g c 0 MANY",
+                "XREAD STREAMS KEYS MANY"
+            })
+    void lookupsBehindAWideEntryCount(String command) {
+        var client = loop.client(dispatch);
+        client.ask("XADD s 1-1" + " a b".repeat(5_000));
+        client.ask("XSETID s 3-3");
+        client.ask("XGROUP CREATE s g 0");
+        client.allowHandoff();
+
+        var lookups = command.replace(" KEYS", " s".repeat(100)).replaceAll(" MANY$", " 2-2".repeat(100));
+        List.of("MULTI", lookups, "EXEC").forEach(client::ask);
+
+        assertTrue(client.hasHandedOff());
     }
 
     private static String encoded(String commands) {

@@ -1,6 +1,7 @@
 package io.redpoll.node.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
@@ -41,6 +42,13 @@ class ImportModeTest {
         assertEquals("$nil", other.ask("GET key"));
         assertEquals(":1", source.ask("PEXPIREAT key " + LATER));
         assertEquals(":" + LATER, other.ask("PEXPIRETIME key"));
+    }
+
+    @Test
+    void lastIdOfAStreamCannotPrecedeADeletedOne() throws IOException {
+        source.ask("XADD s 5-5 a 1");
+        source.ask("XDEL s 5-5");
+        assertTrue(source.ask("XSETID s 1-1").startsWith("-ERR The ID specified in XSETID is smaller"));
     }
 
     @Test
