@@ -60,6 +60,15 @@ public final class TestServers {
         }
     }
 
+    /// Like [#start(String...)], with a configuration file. The node's other files are in the same directory.
+    public static Node start(Path file) throws IOException, ConfigFileException {
+        var port = Integer.toString(Ports.take());
+        var config = NodeDirectives.read(List.of(
+                file.toString(), "--bind", "127.0.0.1", "--port", port, "--dir", String.valueOf(file.getParent())));
+        var loops = new LoopWatch(MonotonicClock.SYSTEM);
+        return started(new Node(config, Disk.system(), new Slab(ADDRESS_BYTES), loops, TestServers::end));
+    }
+
     private static void end(IOException error) {
         throw new UncheckedIOException(error);
     }

@@ -15,7 +15,7 @@ public record AclConfig(
         List<List<String>> users, String file, boolean allowsAllChannels, int logLengthMax, String auditLog) {
     static final Settings ALL = new Settings();
     static final Setting<List<List<String>>> USER =
-            ALL.add("user", new Users(), List.of()).fixed().hidden();
+            ALL.add("user", new Users(), List.of()).fixed().onlyInFile();
     static final Setting<String> ACLFILE = ALL.text("aclfile", "").fixed();
     static final Setting<String> ACL_PUBSUB_DEFAULT =
             ALL.choice("acl-pubsub-default", "resetchannels", "allchannels", "resetchannels");
@@ -51,7 +51,7 @@ public record AclConfig(
                 throws ConfigException {
             var all = new ArrayList<>(before);
             all.addAll(parse(words));
-            if (all.stream().map(List::getFirst).distinct().count() < all.size()) {
+            if (before.stream().anyMatch(user -> user.getFirst().equals(words.getFirst()))) {
                 throw new ConfigException("Duplicate user '" + words.getFirst()
                         + "' found. A user can only be defined once in config files");
             }

@@ -194,7 +194,7 @@ public final class Config {
         var now = values;
         var exact = pattern.toString();
         var setting = byName.get(Setting.folded(exact));
-        if (setting != null) {
+        if (setting != null && !setting.isOnlyInFile()) {
             into.put(exact, print(setting, now).intern()); // one copy, however many spellings a client asks for
             return;
         }
@@ -260,6 +260,10 @@ public final class Config {
             values = before;
             undo(told);
             throw failed(blamed(e, assignments), e.reason());
+        } catch (RuntimeException | StackOverflowError bug) {
+            values = before;
+            undo(told);
+            throw bug;
         }
     }
 

@@ -3,6 +3,8 @@ package io.redpoll.node.config;
 import io.redpoll.proto.file.DurableFile;
 import io.redpoll.proto.file.PrivateFiles;
 import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,8 +37,7 @@ public final class ConfigRewrite {
 
     static void write(Path file, Config config) throws IOException {
         var before = Files.exists(file) ? Files.readAllLines(file, StandardCharsets.UTF_8) : List.<String>of();
-        var lines = new ConfigRewrite(config, before).lines();
-        replace(file, String.join("\n", lines) + "\n");
+        replace(file, new ConfigRewrite(config, before).lines());
     }
 
     /// The lines of the new file.
@@ -100,14 +101,21 @@ public final class ConfigRewrite {
     }
 
     /// Replaces the file. Follows symbolic links, and keeps the permissions, because the file may contain passwords.
-    public static void replace(Path path, String text) throws IOException {
+    public static void replace(Path path, List<String> lines) throws IOException {
         boolean isNew = Files.notExists(path);
         var file = isNew ? path : path.toRealPath();
         var beside = file.resolveSibling(
                 file.getFileName() + "." + ProcessHandle.current().pid() + ".tmp");
         try {
             PrivateFiles.createReplacement(beside, file, PrivateFiles.OWNER).close();
-            Files.writeString(beside, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+            try (var channel = FileChannel.open(beside, StandardOpenOption.WRITE);
+                    var text = Channels.newWriter(channel, StandardCharsets.UTF_8)) {
+                for (var line : lines) {
+                    text.append(line).append('\n');
+                }
+                text.flush();
+                channel.force(true);
+            }
             Files.move(beside, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             DurableFile.forceDirectoryOf(file);
         } finally {

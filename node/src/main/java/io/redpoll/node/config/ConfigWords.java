@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import com.google.common.base.CharMatcher;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// character are escapes; between single quotes only `\'` is. A closing quote ends the word. Consecutive `\xHH` are the
 /// bytes of a text in UTF-8.
 public final class ConfigWords {
+    private static final CharMatcher ESCAPED =
+            CharMatcher.inRange('\0', '\37').or(CharMatcher.anyOf("\"\\\177")).precomputed();
+
     private final String line;
     private final Charset charset;
     private int at;
@@ -57,6 +61,11 @@ public final class ConfigWords {
         return isPlain ? word : quote(word);
     }
 
+    /// The most characters that escapes add to a word when it is quoted.
+    public static long escapeLength(String word) {
+        return 3L * ESCAPED.countIn(word);
+    }
+
     /// The word in double quotes.
     public static String quote(String word) {
         var quoted = new StringBuilder("\"");
@@ -71,7 +80,7 @@ public final class ConfigWords {
                 case '\b' -> quoted.append("\\b");
                 default -> {
                     if (c < ' ' || c == 0x7f) {
-                        quoted.append(String.format("\\x%02x", (int) c));
+                        quoted.append("\\x").append(HexFormat.of().toHexDigits((byte) c));
                     } else {
                         quoted.append(c);
                     }

@@ -19,6 +19,7 @@ public final class Setting<T> {
     private boolean isRepeatable;
     private boolean isWithoutEffect;
     private boolean isHidden;
+    private boolean isOnlyInFile;
     private @Nullable String unsupported;
 
     Setting(String name, ValueType<T> type, T initial) {
@@ -71,6 +72,12 @@ public final class Setting<T> {
         return this;
     }
 
+    /// Hides the directive from CONFIG GET, even if its exact name is given.
+    Setting<T> onlyInFile() {
+        isOnlyInFile = true;
+        return hidden();
+    }
+
     /// Accepts only the default, because it would be unsafe to ignore another value.
     Setting<T> unsupported(String reason) {
         unsupported = reason;
@@ -116,6 +123,10 @@ public final class Setting<T> {
 
     boolean isHidden() {
         return isHidden;
+    }
+
+    boolean isOnlyInFile() {
+        return isOnlyInFile;
     }
 
     boolean isGuarded() {

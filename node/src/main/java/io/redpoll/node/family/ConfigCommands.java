@@ -99,6 +99,7 @@ public final class ConfigCommands implements Family {
 
     /// Replies with OK when the file is on disk; an error if there is none or it cannot be written.
     void configRewrite(Call call) {
+        call.expect(Long.MAX_VALUE); // it waits for the disk
         try {
             settings.rewrite();
         } catch (ConfigException e) {

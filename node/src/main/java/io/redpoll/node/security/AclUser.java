@@ -7,6 +7,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.User;
+import io.redpoll.node.config.ConfigWords;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -70,9 +71,10 @@ public final class AclUser implements User {
         account(bytes > REMOVED_BYTES_MAX ? Account.NEW : account);
     }
 
-    /// The heap that a user takes without its rules. The configuration has a second copy of its text.
+    /// The heap that a user takes without its rules. The configuration has a second copy of its text, and
+    /// CONFIG REWRITE a quoted one.
     static long ownBytes(String name) {
-        return OBJECT_BYTES + 2L * name.length();
+        return OBJECT_BYTES + 2 * (name.length() + ConfigWords.escapeLength(name));
     }
 
     /// An estimate of the heap that the user takes.

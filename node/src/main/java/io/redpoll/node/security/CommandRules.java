@@ -6,6 +6,7 @@ import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Flag;
+import io.redpoll.node.config.ConfigWords;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -169,7 +170,8 @@ final class CommandRules {
 
     /// A rule for a first argument is also in [#firstArguments].
     private static long bytesOf(String rule) {
-        return (STRING_BYTES + rule.length()) * (rule.contains("|") ? 3 : 1);
+        long bytes = STRING_BYTES + rule.length();
+        return rule.contains("|") ? 3 * bytes + 2 * ConfigWords.escapeLength(rule) : bytes;
     }
 
     /// The format of ACL LIST.

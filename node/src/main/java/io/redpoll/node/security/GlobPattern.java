@@ -1,5 +1,6 @@
 package io.redpoll.node.security;
 
+import io.redpoll.node.config.ConfigWords;
 import java.nio.charset.StandardCharsets;
 
 /// A pattern for names of keys or channels. Immutable. [PatternMatcher] compares it with names.
@@ -12,12 +13,16 @@ final class GlobPattern {
 
     final byte[] bytes;
 
+    /// With the copies for CONFIG REWRITE.
+    private final long heapBytes;
+
     GlobPattern(String text) {
         this.text = text;
         this.bytes = text.getBytes(StandardCharsets.ISO_8859_1);
+        this.heapBytes = OBJECT_BYTES + 3L * text.length() + 2 * ConfigWords.escapeLength(text);
     }
 
     long heapBytes() {
-        return OBJECT_BYTES + 3L * text.length(); // with the copy for CONFIG REWRITE
+        return heapBytes;
     }
 }

@@ -230,6 +230,23 @@ class ConfigTest {
     }
 
     @Test
+    void changeThatMeetsABugIsUndone() {
+        var config = NodeDirectives.defaults();
+        config.follow(ServerConfig::of, _ -> {
+            throw new UnsupportedOperationException();
+        });
+
+        assertThrows(UnsupportedOperationException.class, () -> config.set(List.of(new Assignment("timeout", "9"))));
+
+        assertEquals("0", value(config, "timeout"));
+    }
+
+    @Test
+    void usersAreNotShown() throws Exception {
+        assertEquals(Map.of(), matching(read("user alice on >secret"), "user"));
+    }
+
+    @Test
     void theKeyspaceFollowsItsDirectives() throws Exception {
         var config = read("databases 4", "maxmemory 1gb");
         var keyspace = KeyspaceDirectives.follow(config);

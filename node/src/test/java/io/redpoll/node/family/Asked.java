@@ -17,6 +17,7 @@ import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -35,6 +36,9 @@ final class Asked {
 
     private static <T> T nobody(Class<T> type) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, words) -> {
+            if (method.isDefault()) {
+                return InvocationHandler.invokeDefault(self, method, words);
+            }
             throw new AssertionError(method.getName() + " was called");
         }));
     }

@@ -3,6 +3,7 @@ package io.redpoll.node.security;
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
@@ -254,16 +255,18 @@ class AclCommandsTest {
     }
 
     @Test
-    void usersAreKeptInAFile(@TempDir Path directory) throws IOException {
+    void usersAreKeptInAFile(@TempDir Path directory) throws Exception {
         var file = directory.resolve("users.acl");
         Files.writeString(file, "user default on nopass ~* &* +@all\n\nuser alice on >a ~* +@all\n");
-        try (var node = TestServers.start("--aclfile", file.toString());
+        var configuration = Files.writeString(directory.resolve("redis.conf"), "aclfile " + file);
+        try (var node = TestServers.start(configuration);
                 var admin = new RespClient(node.port());
                 var alice = new RespClient(node.port())) {
             assertEquals("+OK", alice.ask("AUTH alice a"));
             admin.ask("ACL SETUSER bob on nopass");
             assertEquals("+OK", admin.ask("ACL SAVE"));
-            assertEquals("[$user, $]", admin.ask("CONFIG GET user"), "CONFIG REWRITE leaves them to the file");
+            assertEquals("+OK", admin.ask("CONFIG REWRITE"));
+            assertFalse(Files.readString(configuration).contains("user "), "CONFIG REWRITE leaves them to the file");
             Files.writeString(file, Files.readString(file) + "user bob off\n");
             assertTrue(admin.ask("ACL LOAD").contains("Duplicate user 'bob' found"));
             Files.writeString(file, Files.readString(file).replaceFirst("user bob .*\n", ""));

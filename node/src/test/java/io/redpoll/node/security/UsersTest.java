@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Families;
+import io.redpoll.node.config.ConfigWords;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;
@@ -174,6 +175,16 @@ class UsersTest {
         assertThrows(CommandException.class, () -> users.set("user", List.of("db=1,2,3"), TABLE));
         users.set("user", List.of(">new", "<old", "off"), TABLE);
         users.replaceAll(List.of(), TABLE);
+    }
+
+    @Test
+    void charactersThatNeedAnEscapeCountMore() {
+        var control = "\1".repeat(10_000);
+        long before = users.bytes();
+
+        users.set(control, List.of("~" + control, "&" + control), TABLE);
+
+        assertTrue(users.bytes() - before > 3 * 2 * ConfigWords.quote(control).length() - 1_000);
     }
 
     @Test

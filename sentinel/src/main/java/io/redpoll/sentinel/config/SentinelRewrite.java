@@ -294,7 +294,7 @@ public final class SentinelRewrite {
             if (!Files.isWritable(path)) {
                 throw new AccessDeniedException(path.toString());
             }
-            ConfigRewrite.replace(path, after.stream().collect(Collectors.joining("\n", "", "\n")));
+            ConfigRewrite.replace(path, after);
         }
     }
 
