@@ -1,6 +1,7 @@
 package io.redpoll.node.config;
 
 import com.google.common.base.Ascii;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -169,10 +170,12 @@ public record TlsConfig(
     private static ValueType<String> path() {
         return ValueType.of(
                 word -> {
-                    if (word.indexOf(0) >= 0) {
+                    try {
+                        var _ = Path.of(word);
+                        return word;
+                    } catch (InvalidPathException e) {
                         throw new ConfigException("argument must be a path");
                     }
-                    return word;
                 },
                 word -> word);
     }

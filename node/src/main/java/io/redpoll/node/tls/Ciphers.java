@@ -45,7 +45,7 @@ final class Ciphers {
     /// Suites that are never offered, because they are broken or have no authentication.
     private static final Pattern UNUSABLE = Pattern.compile(".*(PSK|anon|NULL|KRB5|DES|RC4|DSS).*");
 
-    private static final Pattern SUITE = Pattern.compile("[A-Z0-9]+(-[A-Z0-9]+)+");
+    private static final Pattern SUITE = Pattern.compile("[A-Z0-9]++(?:-[A-Z0-9]++)++");
 
     private Ciphers() {}
 
