@@ -34,13 +34,25 @@ final class ReplyDecoder extends ByteToMessageDecoder {
     /// The length of the current bulk string; −1 within a line.
     private int bulkBytes = -1;
 
+    /// How many requests have no reply yet.
+    private long expected;
+
     /// @param keptBytesMax returns the length to which a reply is cut, after its last complete line if it has one
     ReplyDecoder(IntSupplier keptBytesMax) {
         this.keptBytesMax = keptBytesMax;
     }
 
+    /// Called for each request. Any other reply is an error, so that a server cannot keep the event loop busy.
+    void expect() {
+        expected++;
+    }
+
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> replies) {
+        if (expected == 0) {
+            in.skipBytes(in.readableBytes());
+            throw new CorruptedFrameException("a reply without a request");
+        }
         int missingBytes = bulkBytes < 0 ? in.bytesBefore((byte) '\n') + 1 : bulkBytes + LINE_END_BYTES - receivedBytes;
         boolean isComplete = missingBytes > 0 && missingBytes <= in.readableBytes();
         receive(context, in.readSlice(isComplete ? missingBytes : in.readableBytes()));
@@ -49,6 +61,7 @@ final class ReplyDecoder extends ByteToMessageDecoder {
         }
         var text = takeText();
         if (bulkBytes >= 0) {
+            expected--;
             replies.add(content(text));
             bulkBytes = -1;
             return;
@@ -57,6 +70,7 @@ final class ReplyDecoder extends ByteToMessageDecoder {
         if (line.startsWith("$") && !line.equals("$-1")) {
             bulkBytes = bound(parse(line.substring(1)));
         } else {
+            expected--;
             replies.add(line);
         }
     }

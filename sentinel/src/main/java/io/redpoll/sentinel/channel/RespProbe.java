@@ -89,6 +89,7 @@ final class RespProbe implements Probe {
         private final String user;
         private final String password;
         private final CompletableFuture<List<InetAddress>> lookup = HostLookups.MEMBERS.lookUp(host);
+        private final ReplyDecoder decoder = new ReplyDecoder(keptBytesMax);
         private @Nullable Channel channel;
         private boolean isAuthenticating;
 
@@ -131,7 +132,7 @@ final class RespProbe implements Probe {
                                 beginning.pipeline().addLast(new KeyUpdateLimit(), HandshakeLimit.outgoing());
                                 beginning.pipeline().addLast(new JdkSslHandler(encrypted.newEngine(beginning.alloc())));
                             }
-                            beginning.pipeline().addLast(new ReplyDecoder(keptBytesMax), Connection.this);
+                            beginning.pipeline().addLast(decoder, Connection.this);
                         }
                     })
                     .connect(address, port)
@@ -161,6 +162,7 @@ final class RespProbe implements Probe {
         private void send(byte[] command) {
             // A server may reply without reading. The request then times out.
             if (channel != null && channel.isWritable()) {
+                decoder.expect();
                 channel.writeAndFlush(Unpooled.wrappedBuffer(command), channel.voidPromise());
             }
         }

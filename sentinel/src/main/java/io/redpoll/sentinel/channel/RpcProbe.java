@@ -19,6 +19,11 @@ import org.jspecify.annotations.Nullable;
 final class RpcProbe<Q, R> implements Probe {
     private static final Logger LOG = Logger.getLogger(RpcProbe.class.getName());
 
+    /// A node may also send a few messages of its own. More of them would keep the event loop busy.
+    private static final int REPLIES_PER_REQUEST_MAX = 32;
+
+    private static final int BURST_MAX = 1_000;
+
     private final Supplier<ManagedChannel> channels;
     private final BiFunction<ManagedChannel, StreamObserver<R>, StreamObserver<Q>> method;
     private final Supplier<Q> question;
@@ -56,6 +61,7 @@ final class RpcProbe<Q, R> implements Probe {
             open.up = method.apply(open.channel, open);
         }
         if (open.up != null && stream == open) {
+            open.allowedReplies = Math.min(open.allowedReplies + REPLIES_PER_REQUEST_MAX, BURST_MAX);
             open.up.onNext(question.get());
         }
     }
@@ -92,6 +98,7 @@ final class RpcProbe<Q, R> implements Probe {
         private final ManagedChannel channel;
         private @Nullable StreamObserver<Q> up;
         private @Nullable ClientCallStreamObserver<Q> call;
+        private long allowedReplies;
 
         Stream(ManagedChannel channel) {
             this.channel = channel;
@@ -104,10 +111,16 @@ final class RpcProbe<Q, R> implements Probe {
 
         @Override
         public void onNext(R reply) {
-            if (stream == this) {
-                hasWarned = false;
-                listener.answered(reply);
+            if (stream != this) {
+                return;
             }
+            if (--allowedReplies < 0) {
+                close();
+                listener.broke(false);
+                return;
+            }
+            hasWarned = false;
+            listener.answered(reply);
         }
 
         @Override

@@ -9,10 +9,27 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.CorruptedFrameException;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ReplyDecoderTest {
-    private final EmbeddedChannel channel = new EmbeddedChannel(new ReplyDecoder(() -> 20));
+    private static final int REQUESTS = 200;
+
+    private final ReplyDecoder decoder = new ReplyDecoder(() -> 20);
+    private final EmbeddedChannel channel = new EmbeddedChannel(decoder);
+
+    @BeforeEach
+    void request() {
+        for (int i = 0; i < REQUESTS; i++) {
+            decoder.expect();
+        }
+    }
+
+    @Test
+    void replyWithoutARequestBreaksTheConnection() {
+        assertThrows(CorruptedFrameException.class, () -> receive("\n".repeat(10 * REQUESTS)));
+        assertEquals(REQUESTS, replies().size());
+    }
 
     @Test
     void repliesMayArriveByteByByte() {
