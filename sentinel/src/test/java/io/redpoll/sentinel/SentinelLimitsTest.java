@@ -62,7 +62,7 @@ class SentinelLimitsTest {
 
     @Test
     void slowCommandsAreAnsweredOrRefused() throws IOException {
-        assertTrue(client.ask("COMMAND INFO" + " ping".repeat(1_000)).startsWith("[[$ping"));
+        assertTrue(client.ask("COMMAND INFO" + " ping".repeat(500)).startsWith("[[$ping"));
 
         try (var subscriber = new RespClient(port)) {
             for (int i = 0; i < 400; i++) {
@@ -86,6 +86,17 @@ class SentinelLimitsTest {
 
         assertEquals("[$loglevel, $notice]", client.ask("SENTINEL CONFIG GET" + " loglevel".repeat(1_900)));
         assertEquals(":1900", client.ask("ACL DELUSER" + names));
+    }
+
+    @Test
+    void patternsAreLimitedButCanBeShared() throws IOException {
+        var pattern = "x".repeat(10_000);
+        try (var subscriber = new RespClient(port)) {
+            subscriber.ask("PSUBSCRIBE " + pattern);
+
+            assertRefused("all patterns together", "PSUBSCRIBE *" + pattern);
+            assertTrue(client.ask("PSUBSCRIBE " + pattern).startsWith("[$psubscribe"));
+        }
     }
 
     @Test

@@ -10,8 +10,9 @@ import io.redpoll.proto.process.MemoryCeiling;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import java.util.logging.Level;
@@ -95,7 +96,11 @@ public final class ClientBudget {
     private final Sessions sessions;
 
     /// Clients whose connections are being closed to make room. Their memory has not been freed yet.
-    private final Set<Session> leaving = new HashSet<>();
+    /// Each has the heap that it [held][Session#heldBytes()] at that time.
+    private final Map<Session, Long> leaving = new HashMap<>();
+
+    /// The sum of these values, which each message needs while the heap is short.
+    private long leavingHeldBytes;
 
     /// Connections, what they hold, and the messages in their mailboxes.
     private final HeapAccount heap = HeapBudget.CLIENTS.open();
@@ -180,8 +185,7 @@ public final class ClientBudget {
     }
 
     private synchronized void makeRoomInHeap(long bytesMax) {
-        while (heap.usedBytes()
-                > bytesMax + leaving.stream().mapToLong(Session::heldBytes).sum()) {
+        while (heap.usedBytes() > bytesMax + leavingHeldBytes) {
             var largest = largest(ClientBudget::inHeap);
             if (largest == null) {
                 return;
@@ -193,7 +197,7 @@ public final class ClientBudget {
     /// The client has disconnected.
     synchronized void forget(Session session) {
         heap.release(session.heldBytes());
-        leaving.remove(session);
+        leavingHeldBytes -= Objects.requireNonNullElse(leaving.remove(session), 0L);
     }
 
     /// Whether a client's reply may grow to the given size. May close other clients to make room. Safe for any thread.
@@ -260,10 +264,10 @@ public final class ClientBudget {
         if (excess <= 0) {
             return true;
         }
-        if (leaving.contains(session)) {
+        if (leaving.containsKey(session)) {
             return false;
         }
-        long missing = excess - leaving.stream().mapToLong(held).sum();
+        long missing = excess - leaving.keySet().stream().mapToLong(held).sum();
         while (missing > 0) {
             var largest = largest(held);
             if (largest == null || largest.bytes() <= held.applyAsLong(session) + wanted) {
@@ -374,7 +378,10 @@ public final class ClientBudget {
                 Level.WARNING,
                 "Closing {0}: clients use too much memory (maxmemory-clients), and this one uses the most: {1} bytes",
                 new Object[] {session.connection(), Long.toString(holder.bytes())});
-        leaving.add(session);
+        long heldBytes = session.heldBytes();
+        if (leaving.putIfAbsent(session, heldBytes) == null) {
+            leavingHeldBytes += heldBytes;
+        }
         sessions.evicted();
         sessions.kill(session);
     }

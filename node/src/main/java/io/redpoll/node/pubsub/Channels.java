@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
@@ -58,15 +59,18 @@ public final class Channels {
 
     private final DeliveryQueue queue = new DeliveryQueue();
     private final LongSupplier unsentBytesMax;
+    private final long patternBytesMax;
     private final Map<Kind, Map<Name, Set<Subscriber>>> listeners = new EnumMap<>(Kind.class);
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
 
     /// The length of all patterns together.
     private final AtomicLong patternBytes = new AtomicLong();
 
-    /// The part of it that follows a pattern's first `*`, and may be compared again for each byte of a channel's
-    /// name.
+    /// The long parts of them after a `*`, which may be compared again for each byte of a channel's name.
     private final AtomicLong bytesAfterStars = new AtomicLong();
+
+    /// How many subscriptions may get keyspace events.
+    private final AtomicInteger eventSubscriptions = new AtomicInteger();
 
     /// Striped locks, selected by the hash of the channel's name. A lock is held while a message is delivered, so that
     /// all subscribers get the messages in the same order.
@@ -82,6 +86,12 @@ public final class Channels {
 
     /// @param unsentBytesMax a subscriber with more unread output is disconnected; 0 for no limit
     public Channels(LongSupplier unsentBytesMax) {
+        this(unsentBytesMax, Long.MAX_VALUE);
+    }
+
+    /// @param patternBytesMax the limit for all different patterns together, if publishers must never be slow
+    public Channels(LongSupplier unsentBytesMax, long patternBytesMax) {
+        this.patternBytesMax = patternBytesMax;
         this.unsentBytesMax = unsentBytesMax;
         for (var kind : Kind.values()) {
             listeners.put(kind, new ConcurrentHashMap<>());
@@ -151,12 +161,18 @@ public final class Channels {
         }
     }
 
-    /// An upper estimate of the work to compare a channel's name with all patterns, in units of 100 ns.
+    /// An estimate of the work to compare a channel's name with all patterns, in units of 100 ns.
     long matchingSteps(Slice channel) {
         long count = patternCount();
         long repeatedMax = COMPARED_BYTES_MAX + Glob.REPEATED_MAX + count * REPEATED_BYTES_MAX;
         long repeated = Math.min(bytesAfterStars.get() * channel.length(), repeatedMax);
-        return count + (count * channel.length() + patternBytes.get() + repeated) / BYTES_COMPARED_IN_A_STEP;
+        long ofLongPatterns = Math.max(0, patternBytes.get() - count * BYTES_COMPARED_IN_A_STEP) + repeated;
+        return count * (1L + channel.length() / BYTES_COMPARED_IN_A_STEP) + ofLongPatterns / BYTES_COMPARED_IN_A_STEP;
+    }
+
+    /// An upper limit for the receivers of a keyspace event.
+    int eventSubscriptions() {
+        return eventSubscriptions.get();
     }
 
     /// The work of waiting for room for a message: too much for an event loop if the queue is nearly full.
@@ -237,12 +253,19 @@ public final class Channels {
 
     /// Adds a subscription, unless it exists. Called on the session's event loop.
     ///
-    /// @throws CommandException if the clients use too much memory and this client uses the most
+    /// @throws CommandException if the clients use too much memory and this client uses the most, or if the
+    ///     patterns would be too long
     void subscribe(Session session, Kind kind, Name name) {
+        if (kind == Kind.PATTERN
+                && patternBytes.get() + name.bytes().length > patternBytesMax
+                && !listeners(kind).containsKey(name)) {
+            throw CommandException.error("all patterns together may have only " + patternBytesMax + " bytes");
+        }
         var subscriber = subscriberOfSession.computeIfAbsent(session, this::begin);
         if (!subscriber.to(kind).contains(name)) {
             session.hold(heapBytes(name));
             subscriber.to(kind).add(name);
+            eventSubscriptions.addAndGet(mayGetEvents(kind, name) ? 1 : 0);
             listeners(kind).compute(name, (same, before) -> {
                 var set = before;
                 if (set == null) {
@@ -275,7 +298,14 @@ public final class Channels {
         }
     }
 
+    /// The channels of keyspace events begin with an underscore.
+    private static boolean mayGetEvents(Kind kind, Name name) {
+        var beginnings = kind == Kind.PATTERN ? "_*?[\\" : "_";
+        return name.bytes().length > 0 && beginnings.indexOf(name.bytes()[0]) >= 0;
+    }
+
     private void forget(Subscriber subscriber, Kind kind, Name name) {
+        eventSubscriptions.addAndGet(mayGetEvents(kind, name) ? -1 : 0);
         listeners(kind).computeIfPresent(name, (same, set) -> {
             set.remove(subscriber);
             if (!set.isEmpty()) {
@@ -292,7 +322,8 @@ public final class Channels {
             var bytes = name.bytes();
             int star = Bytes.indexOf(bytes, (byte) '*');
             patternBytes.addAndGet(sign * bytes.length);
-            bytesAfterStars.addAndGet(star < 0 ? 0 : sign * (bytes.length - star - 1));
+            bytesAfterStars.addAndGet(
+                    star < 0 ? 0 : sign * Math.max(0, bytes.length - star - BYTES_COMPARED_IN_A_STEP));
         }
     }
 

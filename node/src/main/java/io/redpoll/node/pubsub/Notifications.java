@@ -27,10 +27,11 @@ public final class Notifications {
     }
 
     /// Estimates the work of comparing all patterns with the channels to which a command publishes, itself or by the
-    /// events of its keys, in the steps of [Call#expect(long)].
+    /// events of its keys, in the steps of [Call#expect(long)]. Delivering the events counts from the second key
+    /// on.
     public long matchingSteps(Call call) {
         var command = call.command();
-        if (channels.patternCount() == 0) {
+        if (channels.patternCount() == 0 && channels.eventSubscriptions() == 0) {
             return 0;
         }
         if (command.originalName().equals("publish")) {
@@ -41,6 +42,7 @@ public final class Notifications {
             steps = channels.waitingSteps(0);
             var keys = call.positions();
             command.findKeys(call, keys);
+            steps += Math.max(0, keys.count() - 1L) * channels.eventSubscriptions();
             for (int i = 0; i < keys.count(); i++) {
                 steps += channels.matchingSteps(call.at(keys.at(i)));
             }

@@ -12,6 +12,7 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -50,6 +51,19 @@ class ChannelsTest {
 
         channels.unsubscribeAll(session);
         assertEquals(0, channels.matchingSteps(channel));
+    }
+
+    @Test
+    void subscriptionsThatMayGetEventsAreCounted() {
+        var session = new Listener(2).session;
+        for (var name : List.of("__keyevent@0__:set", "*", "news")) {
+            channels.subscribe(session, Kind.CHANNEL, Name.of(Slice.of(name)));
+            channels.subscribe(session, Kind.PATTERN, Name.of(Slice.of(name)));
+        }
+        assertEquals(3, channels.eventSubscriptions());
+
+        channels.unsubscribeAll(session);
+        assertEquals(0, channels.eventSubscriptions());
     }
 
     @Test

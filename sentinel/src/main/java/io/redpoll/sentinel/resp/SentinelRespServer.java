@@ -54,6 +54,9 @@ public final class SentinelRespServer implements AutoCloseable {
     /// One event loop is enough, because clients send few requests, which are answered from memory.
     private static final int LOOPS = 1;
 
+    /// Events are compared with all patterns on the threads that check nodes and run failovers.
+    private static final int PATTERN_BYTES_MAX = 16 << 10;
+
     private static final HelloInfo GREETING = new HelloInfo() {
         @Override
         public String mode() {
@@ -107,7 +110,7 @@ public final class SentinelRespServer implements AutoCloseable {
         users = accounts.users();
         var limits = new ConfiguredLimits(directives, KeyspaceDirectives.follow(directives), users);
         sessions = new Sessions(limits);
-        channels = new Channels(limits::subscriberBytesMax);
+        channels = new Channels(limits::subscriberBytesMax, PATTERN_BYTES_MAX);
         userChanges = accounts.changes(sessions, channels, UserChanges.Cluster.NONE);
         scripts = new ScriptQueue(config.directives().directory(), ScriptQueue.Timing.DEFAULT, events);
         hosts = new AnnouncedHosts(config.local());

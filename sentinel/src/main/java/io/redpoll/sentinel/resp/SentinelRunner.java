@@ -25,6 +25,7 @@ import io.redpoll.proto.resp.Requests;
 import io.redpoll.sentinel.state.StateLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -34,11 +35,14 @@ final class SentinelRunner implements Runner, DispatchControl {
     /// A batch ends early when its replies are larger than this, so that they are sent before more are made.
     private static final int BATCH_REPLY_BYTES_MAX = 256 << 10;
 
+    /// A batch also ends after this time, so that the event loop can serve other clients.
+    private static final long BATCH_NS_MAX = TimeUnit.MILLISECONDS.toNanos(1);
+
     private static final int ARGUMENTS_MAX = 2_000;
     private static final int REQUEST_BYTES_MAX = 256 << 10;
 
-    /// 100 ms. A sentinel has no worker threads, so it refuses slower commands.
-    private static final long STEPS_MAX = 1_000_000;
+    /// About 10 ms. A sentinel has no worker threads, so it refuses slower commands.
+    private static final long STEPS_MAX = 100_000;
 
     private static final CommandException TOO_SLOW =
             CommandException.error("this command takes too long for a sentinel");
@@ -62,11 +66,12 @@ final class SentinelRunner implements Runner, DispatchControl {
     @Override
     public int run(Session session, Requests requests) {
         nowMs = clock.nowMs();
+        long beganNs = System.nanoTime();
         int done = 0;
         while (done < requests.count() && !session.isWaiting() && !session.isClosing()) {
             run(session, requests, done);
             done++;
-            if (session.reply().size() > BATCH_REPLY_BYTES_MAX) {
+            if (session.reply().size() > BATCH_REPLY_BYTES_MAX || System.nanoTime() - beganNs > BATCH_NS_MAX) {
                 break;
             }
         }
