@@ -3,6 +3,7 @@ package io.redpoll.node.server;
 import static io.redpoll.node.command.CommandException.SYNTAX;
 
 import com.google.common.base.Ascii;
+import com.google.common.base.CharMatcher;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Options;
@@ -232,7 +233,7 @@ final class ClientFilter {
         if (letters.chars().anyMatch(letter -> known.indexOf(letter) < 0)) {
             throw CommandException.error("Unknown " + what + " found in the " + filter + " filter: " + letters);
         }
-        return letters;
+        return CharMatcher.anyOf(letters).retainFrom(known); // each once, because each client is compared with them
     }
 
     private static String host(String address) {

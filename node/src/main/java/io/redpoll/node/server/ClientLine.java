@@ -1,5 +1,6 @@
 package io.redpoll.node.server;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.ClientBudget;
 import io.redpoll.node.command.Session;
 import java.nio.charset.StandardCharsets;
@@ -7,6 +8,9 @@ import java.nio.charset.StandardCharsets;
 /// A session as CLIENT LIST and CLIENT INFO show it: Redis's fields in Redis's order. Values that another event loop
 /// changes may be slightly out of date.
 public final class ClientLine {
+    /// A longer name is cut, because thousands of clients can have the same user.
+    private static final int USER_LENGTH_MAX = 1024;
+
     private ClientLine() {}
 
     public static String of(Session session) {
@@ -45,7 +49,7 @@ public final class ClientLine {
                 + " tot-mem=" + ClientBudget.of(session)
                 + " events=" + (output > 0 ? "rw" : "r")
                 + " cmd=" + (command == null ? "NULL" : command.name)
-                + " user=" + session.user().name()
+                + " user=" + Ascii.truncate(session.user().name(), USER_LENGTH_MAX, "...")
                 + " redir=" + (tracking == null ? -1 : tracking.redirect())
                 + " resp=" + session.reply().protocol()
                 + " lib-name=" + text(session.libraryName())
