@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.command.Caller;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.pubsub.KeyChangeListeners;
@@ -49,12 +50,15 @@ final class ChangeNotifier {
     }
 
     private void changed(int database, Slice key) {
-        if (watches.any()) {
-            watches.touch(database, key);
-        }
+        watches.touch(database, key, _ -> true);
         if (tracking.isOn()) {
             invalidator.changed(key);
         }
+    }
+
+    /// Only MIGRATE notices such a change. It watches a key to know whether its copy is still the same.
+    void changedSilently(int database, Slice key) {
+        watches.touch(database, key, transaction -> transaction.session().caller() == Caller.INTERNAL);
     }
 
     void told(int database, Slice key, Event event) {

@@ -119,7 +119,12 @@ final class Execution implements KeyChangeListener {
 
     /// Like [#run(Call, int, long, int, long)], for a command of a transaction or script.
     void runInGroup(Call call, int slot, long start, int length, long nowMs) {
-        recorder.requireRoom(call);
+        try {
+            recorder.requireRoom(call);
+        } catch (CommandException tooLong) {
+            access.refuseIfReplicating(); // skipping the command would leave the replica different
+            throw tooLong;
+        }
         if (call.command().has(Flag.GROWS) && keyspace.exceeds(groupCeilingBytes, 0) && !call.isFromServer()) {
             throw CommandException.OUT_OF_MEMORY;
         }
@@ -295,6 +300,11 @@ final class Execution implements KeyChangeListener {
         if (waits.any()) {
             ready.changed(database, key);
         }
+    }
+
+    @Override
+    public void changedSilently(int database, Slice key) {
+        notifier.changedSilently(database, key);
     }
 
     @Override

@@ -14,11 +14,15 @@ import java.util.concurrent.ConcurrentHashMap;
 /// If MIGRATE fails after it has sent a key, the key is *in doubt*: the other node may have it, or may still get it.
 /// That can last long, so this node serves the key meanwhile, even if it is deleted.
 ///
+/// If a key changes while it is sent, it is *frozen* for the next attempt: writes wait, or else a large key that is
+/// busy could never move.
+///
 /// Only one MIGRATE sends a key at a time. Otherwise the second MIGRATE would mistake the first one's deletion for a
 /// client's deletion, and delete the copy on the other node. Safe for any thread.
 public final class KeysInTransit {
     private final Set<NamedKey> keys = ConcurrentHashMap.newKeySet();
     private final Set<NamedKey> inDoubt = ConcurrentHashMap.newKeySet();
+    private final Set<NamedKey> frozen = ConcurrentHashMap.newKeySet();
 
     /// Adds a key, before its value is read.
     ///
@@ -38,6 +42,19 @@ public final class KeysInTransit {
     /// Marks a key that was added as in doubt, until it is removed.
     public void doubt(int database, byte[] name) {
         inDoubt.add(new NamedKey(database, name));
+    }
+
+    /// Holds back clients' writes to a key whose slot is moving, until [#thaw(int, byte[])].
+    public void freeze(int database, byte[] name) {
+        frozen.add(new NamedKey(database, name));
+    }
+
+    public void thaw(int database, byte[] name) {
+        frozen.remove(new NamedKey(database, name));
+    }
+
+    boolean isFrozen(int database, Slice key) {
+        return contains(frozen, database, key);
     }
 
     /// Whether the other node may have a copy of a key in this slot that clients must not see.

@@ -16,6 +16,7 @@ final class MovingKeys {
     private int present;
     private int missing;
     private boolean hasKeyInTransit;
+    private boolean writesFrozenKey;
     private int slot = Dispatcher.NO_SLOT;
 
     MovingKeys(Access access, KeysInTransit inTransit) {
@@ -28,14 +29,19 @@ final class MovingKeys {
         present = 0;
         missing = 0;
         hasKeyInTransit = false;
+        writesFrozenKey = false;
         slot = Dispatcher.NO_SLOT;
     }
 
     /// Adds the keys of a command. Their bytes must stay at the same address until all keys have been added.
     void add(Call call) {
         call.command().findKeys(call, positions);
+        int database = call.session().db();
         for (int i = 0; i < positions.count(); i++) {
-            add(call.session().db(), call.at(positions.at(i)));
+            var key = call.at(positions.at(i));
+            add(database, key);
+            writesFrozenKey |=
+                    inTransit.isFrozen(database, key) && call.command().mayWrite(call);
         }
     }
 
@@ -72,5 +78,9 @@ final class MovingKeys {
     /// Whether MIGRATE is sending a key that was deleted here meanwhile.
     boolean hasKeyInTransit() {
         return hasKeyInTransit;
+    }
+
+    boolean writesFrozenKey() {
+        return writesFrozenKey;
     }
 }

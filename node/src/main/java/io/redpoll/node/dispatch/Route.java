@@ -23,8 +23,8 @@ final class Route {
     /// of date, so the command is tried again soon. Never sent to a client.
     static final CommandException MAP_IS_OLD = new CommandException("TRYAGAIN Held back");
 
-    /// The key was deleted while MIGRATE was sending it, so the command is tried again soon: see [KeysInTransit]. Never
-    /// sent to a client.
+    /// MIGRATE is sending the key, which is frozen or was deleted, so the command is tried again soon: see
+    /// [KeysInTransit]. Never sent to a client.
     static final CommandException IN_TRANSIT = new CommandException("TRYAGAIN Held back");
 
     /// The command is tried again soon: see [MemoryBackPressure]. Never sent to a client.
@@ -118,10 +118,11 @@ final class Route {
     /// was redirected to them, or because this node moves the keys or deletes old copies. It may also move the keys
     /// that a cancelled move has left here.
     private static boolean isInvited(int slot, Command command, Session session, SlotMap slots) {
+        if (slots.isArrivingAtOnce(slot)) {
+            return slots.isMaster() && session.caller() == Caller.INTERNAL; // the copy is not complete
+        }
         if (slots.isArriving(slot)) {
-            boolean bringsKeys = slots.isArrivingAtOnce(slot) && session.caller() == Caller.INTERNAL;
-            return slots.isMaster()
-                    && (bringsKeys || session.isAsking() || command.has(Flag.ASKING) || movesKeys(command, session));
+            return slots.isMaster() && (session.isAsking() || command.has(Flag.ASKING) || movesKeys(command, session));
         }
         return slots.isMovedAway(slot)
                 ? session.caller() == Caller.INTERNAL && !command.has(Flag.GROWS)
@@ -137,7 +138,8 @@ final class Route {
     /// ASKING, it may continue to wait.
     static @Nullable CommandException checkWaiting(int slot, Command command, Session session, ServingState state) {
         var slots = state.slots();
-        return slots.isArriving(slot) && slots.isMaster() ? null : check(slot, command, session, state);
+        boolean wasInvited = slots.isArriving(slot) && !slots.isArrivingAtOnce(slot) && slots.isMaster();
+        return wasInvited ? null : check(slot, command, session, state);
     }
 
     /// Routes a command on a slot whose keys are moving, depending on which of its keys are here. The slot's lock
@@ -182,7 +184,9 @@ final class Route {
                     : null;
         }
         var outcome = checkKeys(keys.slot(), command, session, state, slots, keys.present(), keys.missing());
-        if (outcome != null && keys.hasKeyInTransit()) {
+        boolean waitsForThaw =
+                keys.writesFrozenKey() && session.caller() == Caller.CLIENT && !movesKeys(command, session);
+        if (waitsForThaw || (outcome != null && keys.hasKeyInTransit())) {
             return IN_TRANSIT;
         }
         if (outcome != null) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 
 /// Which transactions watch which keys (WATCH).
 ///
@@ -79,19 +80,19 @@ final class Watches {
     }
 
     /// Marks the transactions that watch a changed key, so that EXEC does nothing.
-    void touch(int db, Slice key) {
+    void touch(int db, Slice key, Predicate<Transaction> isConcerned) {
         if (any) {
-            touchWatched(db, key);
+            touchWatched(db, key, isConcerned);
         }
     }
 
-    private synchronized void touchWatched(int db, Slice key) {
+    private synchronized void touchWatched(int db, Slice key, Predicate<Transaction> isConcerned) {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
             return; // too long to be watched
         }
         var watching = transactionsOfKey.get(NamedKey.of(db, key));
         if (watching != null) {
-            watching.forEach(Transaction::touch);
+            watching.stream().filter(isConcerned).forEach(Transaction::touch);
         }
     }
 

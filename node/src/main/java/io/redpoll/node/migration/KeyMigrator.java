@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// Moves keys to other servers, for MIGRATE.
 ///
 /// A key is watched, then its value is read and sent. When the other server has it, the key is deleted here in a
-/// transaction, which fails if the key was changed meanwhile; then it is sent again. So no lock is held during network
+/// transaction, which fails if the key was changed meanwhile; then it is sent again, and in a cluster writes to it
+/// wait. So no lock is held during network
 /// I/O, clients can continue, and the deleted value is always the one that the other server has. Redis blocks all
 /// clients during a MIGRATE.
 ///
@@ -287,6 +288,7 @@ public final class KeyMigrator implements AutoCloseable {
                 progress.items.subList(progress.done, end).forEach(Item::release);
                 bytes = 0;
                 for (var item : left) {
+                    dispatch.keysInTransit().freeze(wanted.database(), item.key);
                     bytes = look(client, wanted, item, bytes);
                 }
             }
@@ -298,6 +300,7 @@ public final class KeyMigrator implements AutoCloseable {
         } finally {
             for (var item : progress.items.subList(progress.done, end)) {
                 item.release();
+                dispatch.keysInTransit().thaw(wanted.database(), item.key);
                 boolean mayHaveCopy = item.isUnconfirmed || (item.accepted && !isComplete);
                 if (mayHaveCopy && !wanted.copy() && doubts.add(item.key)) {
                     progress.inDoubt.add(item.key);

@@ -509,9 +509,12 @@ public final class Access {
         }
     }
 
-    /// Counts a change of the command that causes no event and does not concern WATCH.
-    void changedSilently() {
+    /// Counts a change of the command that causes no event and does not concern a client's WATCH.
+    void changedSilently(Slice key) {
         changes++;
+        if (watching) {
+            listener.changedSilently(table.database().number, key);
+        }
     }
 
     /// Reports an additional event for a change that was already counted.

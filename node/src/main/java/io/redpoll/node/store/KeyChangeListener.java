@@ -45,6 +45,9 @@ public interface KeyChangeListener {
         return false;
     }
 
+    /// Called for a change that clients are not told about, such as what a consumer group has read.
+    default void changedSilently(int database, Slice key) {}
+
     /// Called before a command removes or checks so many expired fields of a hash that it will be slow; nothing has
     /// changed yet. An implementation may throw, to run the command on another thread.
     default void removingMany() {}

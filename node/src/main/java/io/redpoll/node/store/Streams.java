@@ -508,7 +508,7 @@ public final class Streams {
     public void changedSilently() {
         if (changes > 0) {
             changes = 0;
-            access.changedSilently();
+            access.changedSilently(key);
         }
     }
 

@@ -35,6 +35,7 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotMove;
 import io.redpoll.proto.rpc.SlotRange;
+import io.redpoll.proto.rpc.SlotTransfer;
 import io.redpoll.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -411,5 +412,20 @@ class MovingSlotTest {
         assertEquals("-MOVED 7629 " + endpoint + ":2", client.ask("GET {k}1"));
         state.slots(map(SELF, OTHER));
         assertEquals("-ASK 7629 " + endpoint + ":2", client.ask("GET {k}new"));
+    }
+
+    @Test
+    void askingDoesNotOpenTheCopyOfAnAtomicMigration() {
+        var transfer = SlotTransfer.newBuilder()
+                .setSource(OTHER)
+                .setTarget(SELF)
+                .addSlots(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT));
+        state.slots(new SlotMap(
+                map(OTHER, null).map().toBuilder().addTransfers(transfer).build(), SELF));
+
+        client.ask("ASKING");
+        var reply = client.ask("GET {k}1");
+
+        assertTrue(reply.isEmpty() || reply.equals(MOVED), reply); // it waits a moment for a newer map
     }
 }

@@ -11,7 +11,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -107,8 +109,37 @@ class MigrateInClusterTest {
     }
 
     @Test
+    void busyStreamMovesWithWhatItsGroupHasRead() throws IOException {
+        var read = "XREADGROUP GROUP g c COUNT 1 STREAMS {k}1 >";
+        for (var command : List.of(
+                "MULTI", "DEL {k}1", "XADD {k}1 1-1 a 1", "XADD {k}1 2-2 a 2", "XGROUP CREATE {k}1 g 0", "EXEC")) {
+            other.ask(command);
+        }
+        var attempts = new AtomicInteger();
+        Relay.Action work = () -> {
+            if (getAtTarget("{k}1").startsWith("-WRONGTYPE")) {
+                if (attempts.incrementAndGet() == 1) {
+                    other.ask(read);
+                } else {
+                    other.send(read);
+                    assertTrue(other.isSilent(50));
+                }
+            }
+        };
+        try (var relay = new Relay(cluster.target.port(), work)) {
+            assertEquals("+OK", migrate(relay, "{k}1 0 10000"));
+        }
+
+        assertEquals(2, attempts.get());
+        assertTrue(other.read().startsWith("-ASK "));
+        cluster.atTarget.ask("ASKING");
+        assertTrue(cluster.atTarget.ask(read).contains("$2-2"));
+    }
+
+    /// A script that does not declare the key does not wait for it.
+    @Test
     void nothingStaysAtTheTargetIfAKeyChangesAllTheTime() throws IOException {
-        Relay.Action change = () -> other.ask("APPEND {k}1 more");
+        Relay.Action change = () -> other.ask("EVAL \"redis.call('APPEND', '{k}1', 'more')\" 1 {k}2");
         try (var relay = new Relay(cluster.target.port(), change)) {
             assertTrue(migrate(relay, "{k}1 0 3000").startsWith("-IOERR"));
         }
