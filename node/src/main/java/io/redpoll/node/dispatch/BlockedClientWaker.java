@@ -64,10 +64,11 @@ final class BlockedClientWaker {
     private final Slice key = new Slice();
     private boolean found;
 
-    /// The time that recent replies from streams took, and when the last one ended.
+    /// The time that recent replies from streams took.
     private long streamReplyNs;
 
-    private long streamRepliedNs = System.nanoTime();
+    /// When this thread last turned to other work; only valid if [#streamReplyNs] is positive.
+    private long pausedNs;
 
     /// Whether the held locks were taken while clients could write.
     private boolean mayWrite;
@@ -100,16 +101,17 @@ final class BlockedClientWaker {
     /// that made the keys ready, or no locks. On return, it may hold other locks.
     void serve(long nowMs) {
         mayWrite = !state.is(ServingState.FOLLOWER | ServingState.LOADING);
+        resume();
         for (var queue = ready.poll(); queue != null; queue = ready.poll()) {
             serveClients(queue, nowMs);
         }
+        pause();
     }
 
     private void serveClients(KeyWaits.Queue queue, long nowMs) {
         pointAt(queue);
         for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
-            if (entry.wait.awaited().type() == Type.STREAM
-                    && streamReplyNsAt(System.nanoTime()) > STREAM_REPLY_NS_MAX) {
+            if (entry.wait.awaited().type() == Type.STREAM && streamReplyNs > STREAM_REPLY_NS_MAX) {
                 var _ = entry.wait.session().connection().schedule(() -> waits.retry(queue), 1);
                 return;
             }
@@ -119,14 +121,24 @@ final class BlockedClientWaker {
         }
     }
 
-    private long streamReplyNsAt(long nowNs) {
-        return Math.max(0, streamReplyNs - STREAM_REPLY_NS_PER_NS * (nowNs - streamRepliedNs));
+    private void resume() {
+        if (streamReplyNs > 0) {
+            streamReplyNs = Math.max(0, streamReplyNs - STREAM_REPLY_NS_PER_NS * (System.nanoTime() - pausedNs));
+        }
+    }
+
+    private void pause() {
+        if (streamReplyNs > 0) {
+            pausedNs = System.nanoTime();
+        }
     }
 
     /// Serves one client from a key that it has [deferred][KeyWait#defer]. On entry, this thread holds no locks.
     void serveDeferred(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
         pointAt(queue);
+        resume();
         serve(wait, queue, nowMs);
+        pause();
     }
 
     private void pointAt(KeyWaits.Queue queue) {
@@ -150,6 +162,10 @@ final class BlockedClientWaker {
         }
         if (wait.command().isWrite && !mayWrite) {
             return true; // it is served when writes are no longer stopped
+        }
+        var slots = state.slots();
+        if (slots.isMovedAway(key.slot()) && !slots.isArriving(key.slot())) {
+            return false; // the key is an old copy, and its clients are about to be redirected
         }
         if (type == wait.awaited().type()) {
             serve(wait, nowMs);
@@ -234,9 +250,7 @@ final class BlockedClientWaker {
                 fail(wait, e);
             } finally {
                 if (wait.awaited().type() == Type.STREAM && wait.request() == null) {
-                    long earlierNs = streamReplyNsAt(beganNs);
-                    streamRepliedNs = System.nanoTime();
-                    streamReplyNs = earlierNs + streamRepliedNs - beganNs;
+                    streamReplyNs += System.nanoTime() - beganNs;
                 }
                 reply.clear();
                 invalidator.release();

@@ -130,6 +130,10 @@ public final class StreamReadCommands implements Family {
 
     /// The arguments of a call.
     private static final class Reading {
+        /// A call that may block stays on its event loop for up to 100 ms of lookups, because a worker cannot
+        /// block.
+        private static final long BLOCKING_STEPS_MAX = 1_000_000;
+
         private final boolean isGroup;
         private int firstKey;
         private int streams;
@@ -164,15 +168,17 @@ public final class StreamReadCommands implements Family {
             for (int i = 0; i < streams; i++) {
                 after[i] = after(call, i);
                 steps += lookupSteps(call, after[i]);
-                call.expect(steps);
+                call.expect(timeoutMs == NO_BLOCK || steps > BLOCKING_STEPS_MAX ? steps : 0);
             }
         }
 
         /// The work of finding the entry after an id in the opened stream. There is none for a reader that is up to
-        /// date, so it stays on its event loop, where it can block.
+        /// date.
         private long lookupSteps(Call call, @Nullable StreamId id) {
             var stream = call.streams();
-            if (!stream.exists() || stream.lookupSteps() == 0) {
+            if (!stream.exists()
+                    || stream.lookupSteps() == 0
+                    || stream.content().length() == 0) {
                 return 0;
             }
             var group = id == null ? stream.content().group(call.at(groupAt)) : null;
@@ -329,9 +335,16 @@ public final class StreamReadCommands implements Family {
             }
             int mark = call.reply().size();
             int found = 0;
+            var last = StreamId.MAX; // looked up once, if a search finds nothing
             for (int i = 0; i < streams; i++) {
-                if (call.at(firstKey + i).sameAs(key) && reply(call, i)) {
+                var id = after[i];
+                if (!call.at(firstKey + i).sameAs(key) || (!isGroup && id != null && !id.isBefore(last))) {
+                    continue;
+                }
+                if (reply(call, i)) {
                     found++;
+                } else if (!isGroup && call.streams().open(key)) {
+                    last = call.streams().lastEntry();
                 }
             }
             if (found > 0) {
