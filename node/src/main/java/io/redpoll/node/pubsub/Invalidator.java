@@ -48,8 +48,8 @@ public final class Invalidator {
     /// The size of the messages about the keys in `changed`. If it exceeds [#NAMES_BYTES_MAX], the names are dropped.
     private long changedBytes;
 
-    /// The size of the invalidations in [#own]. If it exceeds [#NAMES_BYTES_MAX], a single invalidation of all keys
-    /// replaces them.
+    /// The size of the invalidations for the current session since its last reply. If it exceeds
+    /// [#NAMES_BYTES_MAX], a single invalidation of all keys replaces them.
     private long ownBytes;
 
     private @Nullable Session current;
@@ -82,8 +82,8 @@ public final class Invalidator {
         if (!own.isEmpty() && session != null) {
             own.forEach(message -> write(message, session));
             own = new ArrayList<>();
-            ownBytes = 0;
         }
+        ownBytes = 0;
     }
 
     /// Called before a blocked session is served. Messages to it wait for [#release()].
@@ -110,6 +110,7 @@ public final class Invalidator {
             changers.clear(); // which is slower than the check
         }
         changedBytes = 0;
+        ownBytes = 0;
         current = null;
         changer = null;
     }
@@ -279,8 +280,9 @@ public final class Invalidator {
             to.mailbox().put(message, Invalidation.OF_MANY);
         } else if (replying) {
             keepOwn(message);
-        } else {
-            write(message, to);
+        } else if (ownBytes <= NAMES_BYTES_MAX) {
+            ownBytes += message.bytes() + NAME_HEAP_BYTES;
+            write(ownBytes <= NAMES_BYTES_MAX ? message : Invalidation.OF_MANY, to);
         }
     }
 
