@@ -239,9 +239,10 @@ public final class SortCommands implements Family {
             return;
         }
         call.expect((long) (STEPS_FOR_AN_ELEMENT + gets) * elements.count());
+        long patternBytes = call.bytesFrom(2);
         long bytes = 0;
         while (elements.next()) {
-            bytes += elements.name().length();
+            bytes += (1L + gets) * elements.name().length() + patternBytes; // each pattern makes a key of it
             call.expectBytes(bytes);
             rows.add(elements.name());
         }
