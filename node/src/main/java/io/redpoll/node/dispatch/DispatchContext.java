@@ -63,6 +63,7 @@ public final class DispatchContext implements AutoCloseable {
         this.keyChanges = keyChanges;
         this.pauses = new Pauses(state, keyspace.locks(), this::lookAgain);
         this.longCommands = new LongCommands(state, pauses);
+        keyspace.onLongHold(() -> longCommands.begin(false)::end);
         this.workers = new Workers(this, longCommands);
         this.logs = new CommandLogs(clock);
         this.monitors = new Monitors(clock);

@@ -86,10 +86,12 @@ public final class Keys {
     /// or bytes / 128 of any other value; 0 if there is no key. Does not count as a use.
     public long extent(Slice key) {
         long record = peek(key);
-        return record == 0
-                ? 0
-                : KeyRecord.valueLength(record) / 128
-                        + ExternalValues.extent(KeyRecord.encoding(record), KeyRecord.valueAddress(record));
+        return record == 0 ? 0 : extent(record);
+    }
+
+    static long extent(long record) {
+        return KeyRecord.valueLength(record) / 128
+                + ExternalValues.extent(KeyRecord.encoding(record), KeyRecord.valueAddress(record));
     }
 
     /// Whether a snapshot is in progress that may [need][#extentForSnapshot(Slice)] values before they change.

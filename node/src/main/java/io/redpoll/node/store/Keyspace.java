@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// All keys of a node: numbered databases of 16384 slots.
@@ -39,6 +40,7 @@ public final class Keyspace {
     private final LoadLimit loadLimit;
 
     private volatile IntPredicate retained = slot -> false;
+    private volatile Supplier<Runnable> longHolds = () -> () -> {};
     private volatile Runnable onReplicatedWrite = () -> {};
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
     private final AtomicReferenceArray<@Nullable Database> databases;
@@ -500,5 +502,17 @@ public final class Keyspace {
         if (running != null) {
             running.cancel();
         }
+    }
+
+    /// Sets what to call when a snapshot keeps a lock for long. Its result is run after the lock is released.
+    public void onLongHold(Supplier<Runnable> listener) {
+        longHolds = listener;
+    }
+
+    /// Tells other threads not to wait for a lock that the caller holds. Run the result after releasing it.
+    Runnable holdForLong(int slot) {
+        var end = longHolds.get();
+        locks().keepForLong(slot);
+        return end;
     }
 }

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 public final class Snapshot {
     private static final long FLUSHED_BYTES_MAX = 8 << 20;
 
+    /// Event loops do not wait for the lock of a larger value: about 10 ms.
+    private static final long BRIEF_EXTENT_MAX = 100_000;
+
     private final Keyspace keyspace;
     private final SnapshotSink sink;
     private final SnapshotSink walked;
@@ -30,6 +33,9 @@ public final class Snapshot {
     private int visited;
     private int shown;
     private int left;
+
+    /// Set while the walk holds a lock for a large value; to be run after the lock is released.
+    private @Nullable Runnable endOfLongHold;
 
     /// The objects through which a thread reads records; expensive to create.
     static final class Views {
@@ -132,11 +138,15 @@ public final class Snapshot {
                 if (word == 0) {
                     return;
                 }
-                boolean whole = handOver(database, word);
+                boolean whole = handOver(database, slot, word);
                 position = whole ? Segment.end(word) : position;
                 atEnd = whole && position == 0;
             } finally {
                 keyspace.locks().unlock(slot);
+                if (endOfLongHold != null) {
+                    endOfLongHold.run();
+                    endOfLongHold = null;
+                }
             }
             between.run();
             yieldCarrier();
@@ -153,7 +163,7 @@ public final class Snapshot {
     /// Passes the records of a segment that the sink does not have yet, until the sink is full. The slot is locked.
     ///
     /// @return whether the sink has the whole segment
-    private boolean handOver(int database, long word) {
+    private boolean handOver(int database, int slot, long word) {
         if (isThrough(word)) {
             return true;
         }
@@ -177,6 +187,9 @@ public final class Snapshot {
             }
             if (!hasIt) {
                 shown++;
+                if (endOfLongHold == null && Keys.extent(record) > BRIEF_EXTENT_MAX) {
+                    endOfLongHold = keyspace.holdForLong(slot);
+                }
                 show(database, record, views, walked);
             }
         });
