@@ -97,6 +97,31 @@ class BackupTest {
         assertEquals(restored.get(0), restored.get(1));
     }
 
+    /// The cancelled move leaves the old value in the other shard.
+    @Test
+    void valuesOfASlotsOwnerAreRestored(LocalServers servers) throws Exception {
+        var cluster = cluster(servers, 2);
+        create(cluster);
+        var key = "{b}moved"; // in slot 3300, of the first shard
+        var owner = cluster.nodes.getFirst();
+        var other = cluster.nodes.getLast();
+        Wire.ask(owner, "SETRANGE", key, "20000000", "old"); // large, so that it would arrive last
+        Wire.ask(other, "CLUSTER", "SETSLOT", "3300", "IMPORTING", (String) Wire.ask(owner, "CLUSTER", "MYID"));
+        Wire.ask(owner, "CLUSTER", "SETSLOT", "3300", "MIGRATING", (String) Wire.ask(other, "CLUSTER", "MYID"));
+        assertEquals("OK", Wire.ask(owner, "MIGRATE", other.host(), Integer.toString(other.port()), key, "0", "10000"));
+        Wire.ask(other, "CLUSTER", "SETSLOT", "3300", "STABLE");
+        Wire.ask(owner, "CLUSTER", "SETSLOT", "3300", "STABLE");
+        assertEquals("OK", Wire.ask(owner, "SET", key, "new"));
+        var backup = servers.directory().resolve("backup").toString();
+        assertEquals(0, cli(cluster, "backup", "--to", backup).code());
+        Wire.ask(owner, "DEL", key);
+
+        var restored = cli(cluster, "restore", "--from", backup, "--yes", "--into", owner.address());
+
+        assertEquals(0, restored.code(), restored.output());
+        assertEquals("new", Wire.ask(owner, "GET", key));
+    }
+
     @Test
     void aDamagedBackupChangesNothing(LocalServers servers) throws Exception {
         var source = cluster(servers, 1);

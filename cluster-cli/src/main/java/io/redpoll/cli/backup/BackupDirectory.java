@@ -20,6 +20,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Set;
+import java.util.function.IntPredicate;
 
 /// A backup's files: an RDB file for each shard and, written last, the manifest. A file gets its name only when it is
 /// complete and on disk.
@@ -178,7 +179,9 @@ final class BackupDirectory {
 
     /// Passes the functions and keys of a shard to a visitor, without its copies of other shards' keys. These may
     /// be old or deleted.
-    void read(BackupManifest.Shard shard, RdbFile.Visitor visitor) {
+    ///
+    /// @param isWanted selects the slots whose keys the visitor gets
+    void read(BackupManifest.Shard shard, IntPredicate isWanted, RdbFile.Visitor visitor) {
         var copies = shard.slotsOfCopies();
         read(shard.file(), new RdbFile.Visitor() {
             @Override
@@ -188,7 +191,7 @@ final class BackupDirectory {
 
             @Override
             public void entry(RdbFile.Entry entry) {
-                if (!copies.get(entry.slot())) {
+                if (!copies.get(entry.slot()) && isWanted.test(entry.slot())) {
                     visitor.entry(entry);
                 }
             }

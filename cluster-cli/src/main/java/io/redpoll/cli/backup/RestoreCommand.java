@@ -10,9 +10,11 @@ import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.SlotRanges;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -101,13 +103,36 @@ public final class RestoreCommand implements Callable<Integer> {
         return creation.approval().isGiven(terminal, question) ? cluster : null;
     }
 
+    /// A slot that moves key by key, or whose move was cancelled, can have the same key in two files. Clients saw
+    /// the owner's value, so that one is sent last.
     private void fill(ClusterView cluster, BackupDirectory directory, BackupManifest manifest) {
+        var shared = ConcurrentHashMap.<Integer>newKeySet();
+        send(cluster, directory, manifest, (slot, isOwn) -> {
+            if (!isOwn) {
+                shared.add(slot);
+            }
+            return true;
+        });
+        if (!shared.isEmpty()) {
+            send(cluster, directory, manifest, (slot, isOwn) -> isOwn && shared.contains(slot));
+        }
+    }
+
+    /// Selects the keys of a shard's file.
+    @FunctionalInterface
+    private interface Selection {
+        /// @param isOwn whether the shard owned the key's slot
+        boolean includes(int slot, boolean isOwn);
+    }
+
+    private void send(ClusterView cluster, BackupDirectory directory, BackupManifest manifest, Selection selection) {
         var keys = new AtomicLong();
         try (var tasks = new Tasks<Boolean>()) {
             for (var shard : manifest.shards()) {
+                var own = SlotRanges.parse(shard.slots());
                 tasks.begin(() -> {
                     try (var sender = KeySender.to(cluster, creation.options().credentials(), keys)) {
-                        directory.read(shard, sender);
+                        directory.read(shard, slot -> selection.includes(slot, own.get(slot)), sender);
                         sender.flush();
                     }
                     return true;

@@ -89,7 +89,7 @@ class BackupDirectoryTest {
         write();
         directory.write(manifest(BackupManifest.FORMAT, shard(2, "7 15000-15500")));
         var shown = new ArrayList<String>();
-        directory.read(directory.manifest().shards().getFirst(), show(shown, new ArrayList<>()));
+        directory.read(directory.manifest().shards().getFirst(), _ -> true, show(shown, new ArrayList<>()));
         assertEquals(List.of("lib", "b 0"), shown);
     }
 
