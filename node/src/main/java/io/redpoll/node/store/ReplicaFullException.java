@@ -5,6 +5,7 @@ public final class ReplicaFullException extends IllegalStateException {
     private static final long serialVersionUID = 1;
 
     public ReplicaFullException() {
-        super("the master's data does not fit into the memory limit of this replica: raise the limit");
+        super("the master's data does not fit into the memory limit of this replica: raise the limit"
+                + " (unless one transaction has over 512 MB)");
     }
 }

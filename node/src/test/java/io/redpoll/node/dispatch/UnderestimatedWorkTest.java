@@ -20,7 +20,9 @@ import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,7 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Event loops do not wait for the locks of a transaction or a replicated record that turns out to be slow.
+/// Event loops do not wait for the locks of a transaction, a replicated record or a snapshot that turns out to be
+/// slow.
 class UnderestimatedWorkTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
@@ -49,7 +52,7 @@ class UnderestimatedWorkTest {
     @BeforeEach
     void declareCommands() {
         dispatch.commands(CommandTable.of(
-                new StringCommands(() -> 1 << 20),
+                new StringCommands(() -> 512 << 20),
                 new StreamCommands(),
                 new StreamReadCommands(),
                 new StreamGroupCommands(),
@@ -107,6 +110,26 @@ class UnderestimatedWorkTest {
         List.of("MULTI", lookups, "EXEC").forEach(client::ask);
 
         assertTrue(client.hasHandedOff());
+    }
+
+    @Test
+    void snapshotOfALargeValueHoldsBackOnlyItsReaders() {
+        loop.client(dispatch).ask("SETRANGE k 20000000 x");
+        var sink = new SnapshotSink() {
+            @Override
+            public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+                wasKnown.add(keyspace.locks().isHeldForLong(key.slot())
+                        && dispatch.longCommands().any());
+            }
+
+            @Override
+            public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {}
+        };
+
+        assertTrue(keyspace.cut(sink, () -> {}).run());
+
+        assertEquals(List.of(true), wasKnown);
+        assertFalse(dispatch.longCommands().any());
     }
 
     private static String encoded(String commands) {

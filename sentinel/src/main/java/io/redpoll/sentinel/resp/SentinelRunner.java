@@ -44,9 +44,6 @@ final class SentinelRunner implements Runner, DispatchControl {
     /// About 10 ms. A sentinel has no worker threads, so it refuses slower commands.
     private static final long STEPS_MAX = 100_000;
 
-    private static final CommandException TOO_SLOW =
-            CommandException.error("this command takes too long for a sentinel");
-
     private final CommandFinder finder;
 
     /// The state of a node without data and without restrictions, so that commands are admitted as in a node.
@@ -102,7 +99,7 @@ final class SentinelRunner implements Runner, DispatchControl {
             reply.error(error.wire());
         } catch (OffloadException tooSlow) {
             reply.truncate(mark);
-            reply.error(TOO_SLOW.wire());
+            reply.error("ERR this command takes too long for a sentinel");
         }
         session.muteFrom(mark, Admission.repliesByPush(command));
     }
