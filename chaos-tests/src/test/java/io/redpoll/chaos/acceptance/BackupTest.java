@@ -106,8 +106,8 @@ class BackupTest {
         var owner = cluster.nodes.getFirst();
         var other = cluster.nodes.getLast();
         Wire.ask(owner, "SETRANGE", key, "20000000", "old"); // large, so that it would arrive last
-        Wire.ask(other, "CLUSTER", "SETSLOT", "3300", "IMPORTING", (String) Wire.ask(owner, "CLUSTER", "MYID"));
-        Wire.ask(owner, "CLUSTER", "SETSLOT", "3300", "MIGRATING", (String) Wire.ask(other, "CLUSTER", "MYID"));
+        Wire.ask(other, "CLUSTER", "SETSLOT", "3300", "IMPORTING", String.valueOf(Wire.ask(owner, "CLUSTER", "MYID")));
+        Wire.ask(owner, "CLUSTER", "SETSLOT", "3300", "MIGRATING", String.valueOf(Wire.ask(other, "CLUSTER", "MYID")));
         assertEquals("OK", Wire.ask(owner, "MIGRATE", other.host(), Integer.toString(other.port()), key, "0", "10000"));
         Wire.ask(other, "CLUSTER", "SETSLOT", "3300", "STABLE");
         Wire.ask(owner, "CLUSTER", "SETSLOT", "3300", "STABLE");
