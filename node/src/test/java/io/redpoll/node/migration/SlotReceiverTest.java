@@ -125,11 +125,10 @@ class SlotReceiverTest {
             Await.info(cluster.atTarget, "stats", "keyspace_misses:1");
 
             var answers = new LinkedBlockingQueue<SlotsReceived>();
-            begin(cluster, channel, answers).onNext(commands("RPUSH {k} new"));
+            begin(cluster, channel, answers).onNext(commands("RPUSH {k} new", "LMOVE {k} {k}moved LEFT LEFT"));
             assertEquals("+OK", cluster.atTarget.ask("CLIENT UNPAUSE"));
             assertEquals("", refusal(answers));
-            assertEquals("+OK", cluster.atTarget.ask("ASKING"));
-            assertEquals(":1", cluster.atTarget.ask("LLEN {k}"));
+            assertEquals("[${k}moved]", cluster.atTarget.ask("CLUSTER GETKEYSINSLOT 7629 10"));
             channel.shutdownNow();
         }
     }
