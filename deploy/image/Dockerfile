@@ -30,8 +30,6 @@ RUN chmod 755 /usr/local/bin/docker-entrypoint.sh && mkdir -p /data && chown 999
 
 # As in the images of Redis: in protected mode, a published port would refuse everybody, and so would other containers.
 ENV REDPOLL_DEFAULT_PROTECTED_MODE=no
-# Without a locale, Java refuses file names that are not ASCII.
-ENV LANG=C.UTF-8
 # What cluster-cli asks by default.
 ENV REDPOLL_NODE=127.0.0.1:6379
 
