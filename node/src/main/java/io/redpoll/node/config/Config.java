@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -219,14 +218,6 @@ public final class Config {
     public String text(String name) {
         var setting = byName.get(name);
         return setting == null ? "" : print(setting, values);
-    }
-
-    /// The value of each directive, as CONFIG GET shows it, under its main name (not its aliases).
-    SortedMap<String, String> all() {
-        var now = values;
-        var all = new TreeMap<String, String>();
-        settings.forEach(setting -> all.put(setting.name(), print(setting, now)));
-        return all;
     }
 
     /// Changes all of the directives, or none.

@@ -34,16 +34,16 @@ class ConfigEnvironmentTest {
     @Test
     void theFileCanSwitchOnProtectedModeInTheImage() throws Exception {
         var image = Map.of("REDPOLL_DEFAULT_PROTECTED_MODE", "no");
-        assertEquals("no", read(image).all().get("protected-mode"));
+        assertEquals("no", read(image).text("protected-mode"));
         var file = write("redis.conf", "protected-mode yes\n").toString();
-        assertEquals("yes", NodeDirectives.read(List.of(file), "", image).all().get("protected-mode"));
+        assertEquals("yes", NodeDirectives.read(List.of(file), "", image).text("protected-mode"));
     }
 
     @Test
     void savePointsReplaceThoseOfTheFile() throws Exception {
         var file = write("redis.conf", "save 900 1\nsave 300 10\n").toString();
         var config = NodeDirectives.read(List.of(file), "", Map.of("REDPOLL_CONF_SAVE", "60 1\n30 2"));
-        assertEquals("60 1 30 2", config.all().get("save"));
+        assertEquals("60 1 30 2", config.text("save"));
     }
 
     @Test
@@ -58,13 +58,13 @@ class ConfigEnvironmentTest {
                 alice on >one ~*
                 bob on >two ~*
                 """));
-        assertEquals("900 1 60 5", config.all().get("save"));
+        assertEquals("900 1 60 5", config.text("save"));
         assertEquals(2, AclConfig.of(config).users().size());
     }
 
     @Test
     void anEmptyValueIsAValue() throws Exception {
-        assertEquals("", read(Map.of("REDPOLL_CONF_SAVE", "")).all().get("save"));
+        assertEquals("", read(Map.of("REDPOLL_CONF_SAVE", "")).text("save"));
     }
 
     @Test
@@ -125,10 +125,10 @@ class ConfigEnvironmentTest {
                 "ALLOW_EMPTY_PASSWORD", "no");
         var words = "--port 0 --tls-port 6379 --slaveof redis-master 6379 --masterauth secret";
         var config = NodeDirectives.read(List.of(words.split(" ")), "", environment);
-        assertEquals("redis-master 6379", config.all().get("replicaof"));
+        assertEquals("redis-master 6379", config.text("replicaof"));
         assertEquals(List.of("secret"), SecurityConfig.of(config).passwords());
         var aof = Map.of("REDIS_AOF_ENABLED", "yes", "REDPOLL_CONF_APPENDONLY", "yes");
-        assertEquals("yes", read(aof).all().get("appendonly"));
+        assertEquals("yes", read(aof).text("appendonly"));
         var sentinel = Map.of("REDIS_MASTER_HOST", "redis", "REDPOLL_CONF_SENTINEL_MONITOR", "mymaster redis 6379 2");
         assertEquals(1, ConfigLines.of(List.of(), "", sentinel).lines().size());
     }
@@ -154,12 +154,13 @@ class ConfigEnvironmentTest {
 
     @Test
     void directivesThatNameAFileAreNotReadFromIt() throws Exception {
-        var all = NodeDirectives.defaults().all().keySet().stream()
+        var all = NodeDirectives.defaults().settings().stream()
+                .map(Setting::name)
                 .filter(name -> name.endsWith("-file"))
                 .collect(Collectors.toSet());
         assertEquals(ConfigEnvironment.NAMES_OF_FILES, all);
         var config = read(Map.of("REDPOLL_CONF_TLS_CERT_FILE", "/not/there.crt"));
-        assertEquals("/not/there.crt", config.all().get("tls-cert-file"));
+        assertEquals("/not/there.crt", config.text("tls-cert-file"));
     }
 
     private static Config read(Map<String, String> environment) throws ConfigFileException {

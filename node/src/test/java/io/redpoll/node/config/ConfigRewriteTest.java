@@ -60,7 +60,7 @@ class ConfigRewriteTest {
         assertEquals(rewritten, Files.readString(file));
 
         var again = NodeDirectives.read(List.of(file.toString()));
-        assertEquals(config.all(), again.all());
+        assertEquals(texts(config), texts(again));
         again.rewrite();
         assertEquals(rewritten, Files.readString(file));
 
@@ -103,7 +103,7 @@ class ConfigRewriteTest {
         assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("cluster-sentinels", "[[]]:1"))));
         config.rewrite();
 
-        assertEquals(config.all(), NodeDirectives.read(List.of(file.toString())).all());
+        assertEquals(texts(config), texts(NodeDirectives.read(List.of(file.toString()))));
     }
 
     @Test
@@ -113,5 +113,11 @@ class ConfigRewriteTest {
         config.set(List.of(new Assignment("masterauth", text), new Assignment("masteruser", text)));
 
         assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("locale-collate", text))));
+    }
+
+    private static List<String> texts(Config config) {
+        return config.settings().stream()
+                .map(setting -> setting.name() + " " + config.text(setting.name()))
+                .toList();
     }
 }

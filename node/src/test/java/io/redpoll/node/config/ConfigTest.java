@@ -269,7 +269,7 @@ class ConfigTest {
     }
 
     static String value(Config config, String name) {
-        return String.valueOf(config.all().get(name));
+        return config.text(name);
     }
 
     private static Map<String, String> matching(Config config, String... patterns) {
