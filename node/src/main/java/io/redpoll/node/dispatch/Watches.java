@@ -92,7 +92,11 @@ final class Watches {
         }
         var watching = transactionsOfKey.get(NamedKey.of(db, key));
         if (watching != null) {
-            watching.stream().filter(isConcerned).forEach(Transaction::touch);
+            for (var transaction : watching) {
+                if (isConcerned.test(transaction)) {
+                    transaction.touch();
+                }
+            }
         }
     }
 

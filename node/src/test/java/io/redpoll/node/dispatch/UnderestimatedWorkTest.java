@@ -24,6 +24,8 @@ import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.RespCommands;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,10 +80,10 @@ class UnderestimatedWorkTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"SLOW k 1000000\r\n", "SLOW k 0\r\nSLOW k 0\r\n"})
+    @ValueSource(strings = {"SLOW k 1000000", "SLOW k 0, SLOW k 0"})
     void recordHoldsBackOnlyItsReaders(String commands) {
         try (var applier = new Applier(dispatch, keyspace)) {
-            var record = Slice.of(encoded(commands));
+            var record = Slice.of(new String(RespCommands.encode(commands.split(", ", -1)), StandardCharsets.US_ASCII));
             applier.apply(0, record.address(), record.length());
         }
 
@@ -130,21 +132,6 @@ class UnderestimatedWorkTest {
 
         assertEquals(List.of(true), wasKnown);
         assertFalse(dispatch.longCommands().any());
-    }
-
-    private static String encoded(String commands) {
-        var resp = new StringBuilder();
-        commands.lines().map(line -> line.split(" ", -1)).forEach(words -> {
-            resp.append("*").append(words.length).append("\r\n");
-            for (var word : words) {
-                resp.append("$")
-                        .append(word.length())
-                        .append("\r\n")
-                        .append(word)
-                        .append("\r\n");
-            }
-        });
-        return resp.toString();
     }
 
     private final class Slow implements Family {
