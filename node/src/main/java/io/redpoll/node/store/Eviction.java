@@ -135,7 +135,8 @@ final class Eviction {
             return false;
         }
         try {
-            return !keyspace.isRetained(slot) && evictFrom(slot, policy);
+            // The search for a slot may have taken long, so the limit is checked again, and last.
+            return !keyspace.isRetained(slot) && keyspace.isOverLimitExactly() && evictFrom(slot, policy);
         } finally {
             keyspace.locks().unlock(slot);
         }

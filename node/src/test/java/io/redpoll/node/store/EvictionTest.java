@@ -63,6 +63,19 @@ class EvictionTest {
         }
     }
 
+    @Test
+    void aSlotThatIsReleasedAfterTheLimitWasLiftedKeepsItsKeys() {
+        store.config.policy(EvictionPolicy.ALLKEYS_RANDOM);
+        fill();
+        store.keyspace.retain(slot -> {
+            store.config.maxmemoryBytes(0);
+            return false;
+        });
+
+        assertTrue(store.keyspace.evictExactly(store.access));
+        assertEquals(KEYS, store.keyspace.size(0));
+    }
+
     private int lower() {
         int left = 0;
         for (int i = 0; i < KEYS / 2; i++) {
