@@ -124,7 +124,7 @@ public final class Dispatcher implements Runner {
         this.held = new HeldSlots(keyspace.locks(), shared.longCommands());
         this.handoff = new LoopHandoff(shared, held);
         var moving = new MovingKeys(access, shared.keysInTransit());
-        this.router = new Router(state, held, moving);
+        this.router = new Router(state, held, moving, shared.keysInTransit());
         this.memory = new MemoryBackPressure(keyspace.evictionLimit());
         this.ready = new ReadyKeys(shared.keyWaits());
         this.execution = new Execution(shared, access, recorder, notifier, ready, counters);

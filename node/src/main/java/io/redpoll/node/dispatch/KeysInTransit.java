@@ -44,13 +44,17 @@ public final class KeysInTransit {
         inDoubt.add(new NamedKey(database, name));
     }
 
-    /// Holds back clients' writes to a key whose slot is moving, until [#thaw(int, byte[])].
+    /// Holds back clients' writes to a key, until [#thaw(int, byte[])].
     public void freeze(int database, byte[] name) {
         frozen.add(new NamedKey(database, name));
     }
 
     public void thaw(int database, byte[] name) {
         frozen.remove(new NamedKey(database, name));
+    }
+
+    boolean isAnyFrozen() {
+        return !frozen.isEmpty();
     }
 
     boolean isFrozen(int database, Slice key) {

@@ -16,7 +16,6 @@ final class MovingKeys {
     private int present;
     private int missing;
     private boolean hasKeyInTransit;
-    private boolean writesFrozenKey;
     private int slot = Dispatcher.NO_SLOT;
 
     MovingKeys(Access access, KeysInTransit inTransit) {
@@ -29,7 +28,6 @@ final class MovingKeys {
         present = 0;
         missing = 0;
         hasKeyInTransit = false;
-        writesFrozenKey = false;
         slot = Dispatcher.NO_SLOT;
     }
 
@@ -38,10 +36,7 @@ final class MovingKeys {
         call.command().findKeys(call, positions);
         int database = call.session().db();
         for (int i = 0; i < positions.count(); i++) {
-            var key = call.at(positions.at(i));
-            add(database, key);
-            writesFrozenKey |=
-                    inTransit.isFrozen(database, key) && call.command().mayWrite(call);
+            add(database, call.at(positions.at(i)));
         }
     }
 
@@ -78,9 +73,5 @@ final class MovingKeys {
     /// Whether MIGRATE is sending a key that was deleted here meanwhile.
     boolean hasKeyInTransit() {
         return hasKeyInTransit;
-    }
-
-    boolean writesFrozenKey() {
-        return writesFrozenKey;
     }
 }

@@ -130,7 +130,7 @@ final class Route {
     }
 
     /// Whether the command is MIGRATE or one of its internal commands. These work on the keys that are on this node.
-    private static boolean movesKeys(Command command, Session session) {
+    static boolean movesKeys(Command command, Session session) {
         return command.name.equals("migrate") || (session.caller() == Caller.INTERNAL && !command.has(Flag.GROWS));
     }
 
@@ -184,9 +184,7 @@ final class Route {
                     : null;
         }
         var outcome = checkKeys(keys.slot(), command, session, state, slots, keys.present(), keys.missing());
-        boolean waitsForThaw =
-                keys.writesFrozenKey() && session.caller() == Caller.CLIENT && !movesKeys(command, session);
-        if (waitsForThaw || (outcome != null && keys.hasKeyInTransit())) {
+        if (outcome != null && keys.hasKeyInTransit()) {
             return IN_TRANSIT;
         }
         if (outcome != null) {

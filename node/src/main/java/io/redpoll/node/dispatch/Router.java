@@ -3,6 +3,7 @@ package io.redpoll.node.dispatch;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyPositions;
@@ -14,16 +15,18 @@ final class Router {
     private final ServingState state;
     private final HeldSlots held;
     private final MovingKeys moving;
+    private final KeysInTransit inTransit;
     private final KeyPositions positions = new KeyPositions();
 
     /// The map that was used to route the batch's commands. If it has changed since, a command is routed again when its
     /// slot is locked.
     private SlotMap slots;
 
-    Router(ServingState state, HeldSlots held, MovingKeys moving) {
+    Router(ServingState state, HeldSlots held, MovingKeys moving, KeysInTransit inTransit) {
         this.state = state;
         this.held = held;
         this.moving = moving;
+        this.inTransit = inTransit;
         this.slots = state.slots();
     }
 
@@ -38,6 +41,7 @@ final class Router {
 
     /// Locks the slot of a command with one key, after [#routeTo].
     void lockSlot(int slot, Call call) {
+        requireKeysThawed(call);
         held.hold(slot);
         requireStillLeader(slot, call.command(), call.session());
         if (mayHaveMoved(slot)) {
@@ -50,6 +54,7 @@ final class Router {
         var command = call.command();
         var session = call.session();
         route(command, session);
+        requireKeysThawed(call);
         lock(command);
         requireStillLeader(held.onlySlot(), command, session);
         if (positions.count() > 0 && mayHaveMoved(call.at(positions.at(0)).slot())) {
@@ -125,6 +130,28 @@ final class Router {
             held.release();
             throw Route.whileFrozen(restrictions);
         }
+    }
+
+    /// Holds a client's write back while MIGRATE has frozen one of its keys. No lock is needed: MIGRATE notices a
+    /// write that has just passed, and sends the key again.
+    void requireKeysThawed(Call call) {
+        if (inTransit.isAnyFrozen() && call.session().caller() == Caller.CLIENT && writesFrozenKey(call)) {
+            throw Route.IN_TRANSIT;
+        }
+    }
+
+    private boolean writesFrozenKey(Call call) {
+        var command = call.command();
+        if (!command.mayWrite(call) || Route.movesKeys(command, call.session())) {
+            return false;
+        }
+        command.findKeys(call, positions);
+        for (int i = 0; i < positions.count(); i++) {
+            if (inTransit.isFrozen(call.session().db(), call.at(positions.at(i)))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// Whether a command must be routed again now that its slot is locked. That is the case if the slot's keys are

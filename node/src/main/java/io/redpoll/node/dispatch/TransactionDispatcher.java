@@ -197,7 +197,9 @@ final class TransactionDispatcher {
             mayReplicate |= command.has(Flag.MAY_REPLICATE) && command.mayWrite(callOf(session, command, i));
             everything |= command.looksElsewhere || command.group() == Group.SCRIPTING;
             if (command.hasKeys()) {
-                int first = dispatcher.router().addRouted(session, command, callOf(session, command, i));
+                var queuedCall = callOf(session, command, i);
+                int first = dispatcher.router().addRouted(session, command, queuedCall);
+                dispatcher.router().requireKeysThawed(queuedCall);
                 slot = first == Dispatcher.NO_SLOT ? slot : first;
             } else {
                 everything |= command.isWrite || command.isRead;

@@ -28,10 +28,9 @@ import org.jspecify.annotations.Nullable;
 /// Moves keys to other servers, for MIGRATE.
 ///
 /// A key is watched, then its value is read and sent. When the other server has it, the key is deleted here in a
-/// transaction, which fails if the key was changed meanwhile; then it is sent again, and in a cluster writes to it
-/// wait. So no lock is held during network
-/// I/O, clients can continue, and the deleted value is always the one that the other server has. Redis blocks all
-/// clients during a MIGRATE.
+/// transaction, which fails if the key was changed meanwhile; then it is sent again, and writes to it wait. So no
+/// lock is held during network I/O, clients can continue, and the deleted value is always the one that the other
+/// server has. Redis blocks all clients during a MIGRATE.
 ///
 /// Values are passed from the reply of DUMP to the socket, outside the heap. Many keys move in groups, so that memory
 /// is needed for one group only.

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MigrateCommandsTest {
     private static final int INCREMENTS = 3000;
@@ -98,6 +100,41 @@ class MigrateCommandsTest {
         assertEquals("+OK", to("more 0 5000 AUTH2 default secret"), "by the connection that is there");
         there.ask("SELECT 0");
         assertEquals("$v", there.ask("GET more"));
+    }
+
+    /// @param write commands, separated by semicolons
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SET k new",
+                "MSET j v k new",
+                "MULTI;SET k new;EXEC",
+                "EVAL \"redis.call('SET', KEYS[1], 'new')\" 1 k"
+            })
+    void writesWaitWhileAChangedKeyIsSentAgain(String write) throws IOException {
+        here.ask("SET k old");
+        var commands = write.split(";");
+        try (var writer = new RespClient(node.port())) {
+            Relay.Action change = () -> {
+                var copy = there.ask("GET k");
+                if (copy.equals("$old")) {
+                    writer.ask("SET k changed");
+                } else if (copy.equals("$changed")) {
+                    for (int i = 0; i < commands.length - 1; i++) {
+                        writer.ask(commands[i]);
+                    }
+                    writer.send(commands[commands.length - 1]);
+                    assertTrue(writer.isSilent(50));
+                }
+            };
+            try (var relay = new Relay(other.port(), change)) {
+                assertEquals("+OK", here.ask("MIGRATE 127.0.0.1 " + relay.port() + " k 0 10000 AUTH secret"));
+            }
+            writer.read();
+        }
+
+        assertEquals("$changed", there.ask("GET k"));
+        assertEquals("$new", here.ask("GET k"));
     }
 
     @Test
