@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.command.Caller;
+import io.redpoll.node.command.Transaction;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.pubsub.KeyChangeListeners;
@@ -11,6 +12,7 @@ import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Removal;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 
 /// Reports the changes that one thread makes to keys: to transactions that watch them, clients that cached them, and
 /// subscribers of keyspace notifications.
@@ -45,12 +47,12 @@ final class ChangeNotifier {
     }
 
     void changed(int database, Slice key, Event event) {
-        changed(database, key);
+        invalidate(database, key, _ -> true);
         told(database, key, event);
     }
 
-    private void changed(int database, Slice key) {
-        watches.touch(database, key, _ -> true);
+    private void invalidate(int database, Slice key, Predicate<Transaction> isConcerned) {
+        watches.touch(database, key, isConcerned);
         if (tracking.isOn()) {
             invalidator.changed(key);
         }
@@ -58,7 +60,11 @@ final class ChangeNotifier {
 
     /// Only MIGRATE notices such a change. It watches a key to know whether its copy is still the same.
     void changedSilently(int database, Slice key) {
-        watches.touch(database, key, transaction -> transaction.session().caller() == Caller.INTERNAL);
+        watches.touch(database, key, ChangeNotifier::isOfMigrate);
+    }
+
+    private static boolean isOfMigrate(Transaction transaction) {
+        return transaction.session().caller() == Caller.INTERNAL;
     }
 
     void told(int database, Slice key, Event event) {
@@ -74,7 +80,7 @@ final class ChangeNotifier {
     }
 
     void removed(int database, Slice key, Removal why) {
-        changed(database, key);
+        invalidate(database, key, _ -> true);
         if (why == Removal.EXPIRED) {
             counters.expiredKeys.increment();
             tellRemoval(database, key, Event.EXPIRED);
@@ -87,7 +93,7 @@ final class ChangeNotifier {
     /// Reports that fields of a hash have expired, and that the hash itself is gone if they were its last fields.
     void fieldsExpired(int database, Slice key, int count, boolean all) {
         counters.expiredSubkeys.add(count);
-        changed(database, key);
+        invalidate(database, key, transaction -> !isOfMigrate(transaction)); // they expire in its copy too
         tellRemoval(database, key, Event.HEXPIRED);
         if (all) {
             tellRemoval(database, key, Event.DEL);

@@ -43,6 +43,10 @@ public final class KeyMigrator implements AutoCloseable {
     private static final int GROUP_KEYS = 1000;
     private static final int GROUP_BYTES = 16 << 20;
 
+    /// How often a group is sent. Writes wait from the second time on, but a script's undeclared keys can still
+    /// change.
+    private static final int ATTEMPTS_MAX = 5;
+
     /// Such a value can always move, so that stalled migrations do not stop all others.
     private static final int SMALL_PAYLOAD_BYTES_MAX = 64 << 10;
 
@@ -272,7 +276,7 @@ public final class KeyMigrator implements AutoCloseable {
                 bytes = look(client, wanted, progress.items.get(end++), bytes);
             }
             var left = progress.items.subList(progress.done, end);
-            while (true) {
+            for (int attempt = 1; ; attempt++) {
                 progress.moved |= left.stream().anyMatch(item -> item.payload != null);
                 var refused = send(wanted, target, left);
                 progress.error = progress.error == null ? refused : progress.error;
@@ -280,7 +284,7 @@ public final class KeyMigrator implements AutoCloseable {
                 if (wanted.copy() || left.isEmpty() || delete(client, wanted, left)) {
                     break;
                 }
-                if (System.nanoTime() - deadline > 0) {
+                if (attempt == ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
                     deleteCopies(target, left);
                     throw new SocketTimeoutException("the keys change faster than they can be sent");
                 }

@@ -138,6 +138,27 @@ class MigrateCommandsTest {
     }
 
     @Test
+    void aHashIsNotSentAgainBecauseItsFieldsExpire() throws IOException {
+        here.ask("DEBUG SET-ACTIVE-EXPIRE 0");
+        here.ask("HSET k stays v expires v");
+        here.ask("HPEXPIRE k 1 FIELDS 1 expires");
+        try (var observer = new RespClient(node.port())) {
+            Relay.Action expire = () -> {
+                if (there.ask("EXISTS k").equals(":1")) {
+                    observer.ask("DEBUG SET-ACTIVE-EXPIRE 1");
+                    Await.info(observer, "stats", "expired_subkeys:1");
+                }
+            };
+            try (var relay = new Relay(other.port(), expire)) {
+                assertEquals("+OK", here.ask("MIGRATE 127.0.0.1 " + relay.port() + " k 0 60000 AUTH secret"));
+            }
+        }
+
+        assertTrue(there.ask("INFO commandstats").contains("cmdstat_restore:calls=1,"));
+        assertEquals("[$stays, $v]", there.ask("HGETALL k"));
+    }
+
+    @Test
     void thousandsOfKeysMoveWithOneCommand() throws IOException {
         var keys = IntStream.range(0, 3_000).mapToObj(Integer::toString).toList();
         here.ask("MSET " + String.join(" v ", keys) + " v");

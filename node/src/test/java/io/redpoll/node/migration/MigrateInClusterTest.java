@@ -141,7 +141,7 @@ class MigrateInClusterTest {
     void nothingStaysAtTheTargetIfAKeyChangesAllTheTime() throws IOException {
         Relay.Action change = () -> other.ask("EVAL \"redis.call('APPEND', '{k}1', 'more')\" 1 {k}2");
         try (var relay = new Relay(cluster.target.port(), change)) {
-            assertTrue(migrate(relay, "{k}1 0 3000").startsWith("-IOERR"));
+            assertTrue(migrate(relay, "{k}1 0 600000").startsWith("-IOERR"));
         }
         assertEquals(":1", cluster.atSource.ask("EXISTS {k}1"));
         assertEquals("$nil", getAtTarget("{k}1"));
