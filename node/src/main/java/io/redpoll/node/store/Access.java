@@ -361,12 +361,15 @@ public final class Access {
         return record;
     }
 
-    /// Whether the record that was just found has expired. If so, also removes it if [#reaping(boolean)] is on.
+    /// Whether the record that was just found has expired. If so, also removes it if [#reaping(boolean)] is on. A
+    /// read leaves it to the background if a snapshot would need a long time to copy it first.
     private boolean isOver(long record) {
         if (!KeyRecord.isExpired(record, nowMs)) {
             return false;
         }
-        if ((reading ? mayReadChangeData() : reaping) && hasRoomToRemove(record)) {
+        boolean mayRemove =
+                reading ? mayReadChangeData() && table.snapshotSteps() <= Snapshot.BRIEF_STEPS_MAX : reaping;
+        if (mayRemove && hasRoomToRemove(record)) {
             remove(record, Removal.EXPIRED);
         }
         return true;

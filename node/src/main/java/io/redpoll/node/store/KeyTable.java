@@ -125,10 +125,10 @@ final class KeyTable {
         return keyspace.snapshot() != null;
     }
 
-    /// Whether [#prepare()] will hand the found record to a snapshot.
-    boolean isForSnapshot() {
+    /// An estimate of the work of [#prepare()]; 0 if no snapshot needs the found record.
+    long snapshotSteps() {
         var snapshot = keyspace.snapshot();
-        return snapshot != null && !snapshot.has(segment, found);
+        return snapshot == null || snapshot.has(segment, found) ? 0 : Snapshot.copySteps(found);
     }
 
     /// Passes the found record to the snapshot in progress, unless the snapshot already has it. Call it before anything

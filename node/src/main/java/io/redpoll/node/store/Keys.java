@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /// Methods that take keys or a slot need the slot locks; [#scan(long, int, Visitor)] and [#random(Visitor)] take
 /// them themselves.
 public final class Keys {
+    static final int BYTES_IN_A_STEP = 128;
+
     private static final int EMBEDDED_BYTES_MAX = 44;
 
     private final Access access;
@@ -90,7 +92,7 @@ public final class Keys {
     }
 
     static long extent(long record) {
-        return KeyRecord.valueLength(record) / 128
+        return KeyRecord.valueLength(record) / BYTES_IN_A_STEP
                 + ExternalValues.extent(KeyRecord.encoding(record), KeyRecord.valueAddress(record));
     }
 
@@ -99,9 +101,10 @@ public final class Keys {
         return table.isSnapshotRunning();
     }
 
-    /// The [#extent(Slice)] of a value if the next change must first copy it to the snapshot in progress; otherwise 0.
+    /// An estimate of the work if the next change must first copy the value to the snapshot in progress; otherwise
+    /// 0. The value may have expired.
     public long extentForSnapshot(Slice key) {
-        return table.find(key) != 0 && table.isForSnapshot() ? extent(key) : 0;
+        return table.find(key) == 0 ? 0 : table.snapshotSteps();
     }
 
     /// Passes a key with its value to a sink; does nothing if there is no key. Does not count as a use.

@@ -504,15 +504,24 @@ public final class Keyspace {
         }
     }
 
-    /// Sets what to call when a snapshot keeps a lock for long. Its result is run after the lock is released.
+    /// Sets what to call when a snapshot keeps a lock for long. Its result is run afterwards.
     public void onLongHold(Supplier<Runnable> listener) {
         longHolds = listener;
     }
 
-    /// Tells other threads not to wait for a lock that the caller holds. Run the result after releasing it.
-    Runnable holdForLong(int slot) {
+    /// Runs a slow task. Meanwhile, other threads do not wait for a lock that the caller holds.
+    void holdForLong(int slot, Runnable task) {
+        if (locks.isHeldForLong(slot)) {
+            task.run();
+            return;
+        }
         var end = longHolds.get();
-        locks().keepForLong(slot);
-        return end;
+        locks.keepForLong(slot);
+        try {
+            task.run();
+        } finally {
+            locks.keepBriefly(slot);
+            end.run();
+        }
     }
 }

@@ -86,6 +86,11 @@ public final class SlotLocks {
         WORD.setRelease(words, slot, HELD_FOR_LONG);
     }
 
+    /// Undoes [#keepForLong(int)].
+    void keepBriefly(int slot) {
+        WORD.setRelease(words, slot, HELD);
+    }
+
     public void unlock(int slot) {
         assert words[slot] != FREE : "slot " + slot + " is not locked";
         WORD.setRelease(words, slot, FREE);

@@ -21,7 +21,10 @@ public final class Snapshot {
     private static final long FLUSHED_BYTES_MAX = 8 << 20;
 
     /// Event loops do not wait for the lock of a larger value: about 10 ms.
-    private static final long BRIEF_EXTENT_MAX = 100_000;
+    static final long BRIEF_STEPS_MAX = 100_000;
+
+    /// How many elements are measured to estimate the bytes of a value.
+    private static final int SAMPLES = 1000;
 
     private final Keyspace keyspace;
     private final SnapshotSink sink;
@@ -33,9 +36,6 @@ public final class Snapshot {
     private int visited;
     private int shown;
     private int left;
-
-    /// Set while the walk holds a lock for a large value; to be run after the lock is released.
-    private @Nullable Runnable endOfLongHold;
 
     /// The objects through which a thread reads records; expensive to create.
     static final class Views {
@@ -143,10 +143,6 @@ public final class Snapshot {
                 atEnd = whole && position == 0;
             } finally {
                 keyspace.locks().unlock(slot);
-                if (endOfLongHold != null) {
-                    endOfLongHold.run();
-                    endOfLongHold = null;
-                }
             }
             between.run();
             yieldCarrier();
@@ -187,10 +183,7 @@ public final class Snapshot {
             }
             if (!hasIt) {
                 shown++;
-                if (endOfLongHold == null && Keys.extent(record) > BRIEF_EXTENT_MAX) {
-                    endOfLongHold = keyspace.holdForLong(slot);
-                }
-                show(database, record, views, walked);
+                copy(database, record, views, walked);
             }
         });
         if (left == 0) {
@@ -229,8 +222,26 @@ public final class Snapshot {
         if (!KeyRecord.isHandedOver(record)) {
             KeyRecord.setHandedOver(record, true);
             var moved = swaps;
-            show(moved == null ? database : moved.numbersAtCut[database], record, theirs, sink);
+            copy(moved == null ? database : moved.numbersAtCut[database], record, theirs, sink);
         }
+    }
+
+    private void copy(int database, long record, Views theirs, SnapshotSink to) {
+        if (copySteps(record) > BRIEF_STEPS_MAX) {
+            keyspace.holdForLong(KeyRecord.key(record, theirs.key).slot(), () -> show(database, record, theirs, to));
+        } else {
+            show(database, record, theirs, to);
+        }
+    }
+
+    /// Like [Keys#extent(Slice)], but also counts the bytes of the elements.
+    static long copySteps(long record) {
+        long steps = Keys.extent(record);
+        return steps > BRIEF_STEPS_MAX
+                ? steps
+                : steps
+                        + ExternalValues.bytes(KeyRecord.encoding(record), KeyRecord.valueAddress(record), SAMPLES)
+                                / Keys.BYTES_IN_A_STEP;
     }
 
     /// Called before two databases are swapped. All slots are locked.

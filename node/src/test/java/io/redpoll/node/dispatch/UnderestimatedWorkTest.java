@@ -22,6 +22,7 @@ import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.Snapshot;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.RespCommands;
@@ -48,7 +49,8 @@ class UnderestimatedWorkTest {
             Clock.SYSTEM);
     private final ManualLoop loop = new ManualLoop();
 
-    /// For each call of SLOW, whether other threads knew at its end that they must not wait.
+    /// For each call of SLOW and each value of a snapshot, whether other threads knew at its end that they must not
+    /// wait.
     private final List<Boolean> wasKnown = new ArrayList<>();
 
     @BeforeEach
@@ -82,10 +84,7 @@ class UnderestimatedWorkTest {
     @ParameterizedTest
     @ValueSource(strings = {"SLOW k 1000000", "SLOW k 0, SLOW k 0"})
     void recordHoldsBackOnlyItsReaders(String commands) {
-        try (var applier = new Applier(dispatch, keyspace)) {
-            var record = Slice.of(new String(RespCommands.encode(commands.split(", ", -1)), StandardCharsets.US_ASCII));
-            applier.apply(0, record.address(), record.length());
-        }
+        apply(commands.split(", ", -1));
 
         assertTrue(wasKnown.getLast());
         assertFalse(dispatch.longCommands().any());
@@ -114,24 +113,65 @@ class UnderestimatedWorkTest {
         assertTrue(client.hasHandedOff());
     }
 
-    @Test
-    void snapshotOfALargeValueHoldsBackOnlyItsReaders() {
-        loop.client(dispatch).ask("SETRANGE k 20000000 x");
-        var sink = new SnapshotSink() {
-            @Override
-            public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-                wasKnown.add(keyspace.locks().isHeldForLong(key.slot())
-                        && dispatch.longCommands().any());
-            }
+    @ParameterizedTest
+    @ValueSource(strings = {"SETRANGE k 20000000 x", "XADD k * field LARGE"})
+    void snapshotOfALargeValueHoldsBackOnlyItsReaders(String write) {
+        loop.client(dispatch).ask(write.replace("LARGE", "x".repeat(20_000_000)));
 
-            @Override
-            public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {}
-        };
-
-        assertTrue(keyspace.cut(sink, () -> {}).run());
+        assertTrue(beginSnapshot().run());
 
         assertEquals(List.of(true), wasKnown);
         assertFalse(dispatch.longCommands().any());
+    }
+
+    @Test
+    void recordThatCopiesALargeValueForASnapshotHoldsBackOnlyItsReaders() {
+        loop.client(dispatch).ask("SETRANGE k 20000000 x");
+        var snapshot = beginSnapshot();
+
+        apply("SET k v");
+
+        assertEquals(List.of(true), wasKnown);
+        assertFalse(dispatch.longCommands().any());
+        assertTrue(snapshot.run());
+    }
+
+    @Test
+    void readDoesNotCopyALargeExpiredValueForASnapshot() {
+        apply("SET k v PXAT 1", "SETRANGE k 20000000 x");
+        var snapshot = beginSnapshot();
+
+        assertEquals("$-1", loop.client(dispatch).ask("GET k"));
+
+        assertEquals(List.of(), wasKnown);
+        assertTrue(snapshot.run());
+    }
+
+    private void apply(String... commands) {
+        try (var applier = new Applier(dispatch, keyspace)) {
+            var record = Slice.of(new String(RespCommands.encode(commands), StandardCharsets.US_ASCII));
+            applier.apply(0, record.address(), record.length());
+        }
+    }
+
+    private Snapshot beginSnapshot() {
+        var sink = new SnapshotSink() {
+            @Override
+            public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+                note(key);
+            }
+
+            @Override
+            public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+                note(key);
+            }
+
+            private void note(Slice key) {
+                wasKnown.add(keyspace.locks().isHeldForLong(key.slot())
+                        && dispatch.longCommands().any());
+            }
+        };
+        return keyspace.cut(sink, () -> {});
     }
 
     private final class Slow implements Family {
