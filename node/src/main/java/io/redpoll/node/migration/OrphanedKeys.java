@@ -1,16 +1,9 @@
 package io.redpoll.node.migration;
 
-import io.grpc.ManagedChannel;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.proto.cluster.SlotRanges;
-import io.redpoll.proto.peer.PeerErrors;
-import io.redpoll.proto.rpc.SlotBalanceGrpc;
-import io.redpoll.proto.rpc.SlotLoadsRequest;
-import java.io.IOException;
 import java.util.BitSet;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
 
 /// Finds keys that exist only at the target, although this shard owns their slot. CLUSTER SETSLOT … STABLE leaves such
 /// keys behind if it ends an unfinished key-by-key migration.
@@ -18,32 +11,18 @@ import java.util.concurrent.TimeUnit;
 /// Before a shard receives a slot by atomic migration, it deletes its own keys in that slot. So slots with such keys
 /// must not be migrated atomically.
 final class OrphanedKeys {
-    private static final int ANSWER_SECONDS_MAX = 10;
-
     private OrphanedKeys() {}
 
-    /// Asks the target whether it has such keys in the wanted slots.
+    /// Checks whether the target has such keys in the wanted slots.
     ///
     /// @param target the id of the target master
-    /// @param channel the connection to that master
+    /// @param keys the number of keys that it has in each slot; empty if it cannot say
     /// @return why the slots cannot be migrated atomically; empty if they can
-    /// @throws IOException if the target does not answer
-    static String refusal(BitSet wanted, SlotMap slots, String target, ManagedChannel channel) throws IOException {
+    static String refusal(BitSet wanted, SlotMap slots, String target, List<Long> keys) {
         var found = (BitSet) wanted.clone();
         found.andNot(oldCopies(slots, target));
-        try {
-            var keys = SlotBalanceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
-                    .loads(SlotLoadsRequest.newBuilder().setAlways(true).build())
-                    .getKeysList();
-            for (int slot = found.nextSetBit(0); slot >= 0; slot = found.nextSetBit(slot + 1)) {
-                found.set(slot, slot < keys.size() && keys.get(slot) > 0);
-            }
-        } catch (StatusRuntimeException unanswered) {
-            if (unanswered.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-                return ""; // a node with an older version, which cannot say
-            }
-            throw new IOException("the target does not answer: " + PeerErrors.reason(unanswered), unanswered);
+        for (int slot = found.nextSetBit(0); slot >= 0; slot = found.nextSetBit(slot + 1)) {
+            found.set(slot, slot < keys.size() && keys.get(slot) > 0);
         }
         return found.isEmpty()
                 ? ""

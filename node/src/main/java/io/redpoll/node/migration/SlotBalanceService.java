@@ -4,7 +4,6 @@ import io.grpc.stub.StreamObserver;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.config.RebalanceConfig;
 import io.redpoll.node.dispatch.DispatchContext;
-import io.redpoll.node.store.Access;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.MigrationProgress;
@@ -20,12 +19,6 @@ import java.util.function.Supplier;
 
 /// Tells the sentinels the load of this node's slots, and moves some slots if they ask for it.
 public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBase {
-    /// How many keys of a slot are measured to estimate the size of all.
-    private static final int KEYS_LOOKED_AT = 5;
-
-    /// How many elements of a large value are measured.
-    private static final int ELEMENTS_LOOKED_AT = 5;
-
     private final DispatchContext dispatch;
     private final SlotMigrations migrations;
     private final Supplier<RebalanceConfig.Mode> mode;
@@ -59,17 +52,14 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
     /// Runs for one call at a time, because a reply takes much heap, and may wait for the lock of a slot.
     private synchronized void addLoads(SlotLoadsReply.Builder reply) {
         var slots = dispatch.state().slots();
-        var access = dispatch.keyspace().access();
-        try {
-            access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
+        try (var sizes = new SlotSizes(dispatch.keyspace())) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
                 long keys = dispatch.keyspace().size(SlotReceiver.DATABASE, slot);
                 reply.addKeys(keys); // also for slots of other shards, because OrphanedKeys needs them
-                reply.addBytes(keys > 0 && slots.isOwnShard(slot) ? bytes(access, slot) : 0);
+                reply.addBytes(slots.isOwnShard(slot) ? sizes.bytes(slot) : 0);
             }
-        } finally {
-            access.close();
         }
+        dispatch.keyspace().evictionLimit().roomBytes().ifPresent(reply::setRoomBytes);
         var counters = dispatch.counters();
         if (counters.countsSlots()) {
             var cost = counters.ofSlots();
@@ -77,21 +67,6 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
                 reply.addProcessorUs(cost.us(slot));
             }
-        }
-    }
-
-    /// The estimated size of a slot, from some of its keys.
-    private long bytes(Access access, int slot) {
-        var locks = dispatch.keyspace().locks();
-        var keys = access.keys();
-        var seen = new long[1];
-        locks.lock(slot);
-        try {
-            int count = keys.keysInSlot(
-                    slot, KEYS_LOOKED_AT, (key, type) -> seen[0] += Math.max(0, keys.bytes(key, ELEMENTS_LOOKED_AT)));
-            return count == 0 ? 0 : seen[0] * keys.countInSlot(slot) / count;
-        } finally {
-            locks.unlock(slot);
         }
     }
 

@@ -2,6 +2,8 @@ package io.redpoll.node.migration;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
@@ -10,10 +12,14 @@ import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.AssignSlots;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
+import io.redpoll.proto.rpc.SlotBalanceGrpc;
+import io.redpoll.proto.rpc.SlotLoadsReply;
+import io.redpoll.proto.rpc.SlotLoadsRequest;
 import io.redpoll.proto.rpc.SlotTransfer;
 import io.redpoll.proto.rpc.TransferSlots;
 import io.redpoll.proto.rpc.TransferSlots.Step;
@@ -52,11 +58,15 @@ public final class SlotMigrations implements AutoCloseable {
     /// About how many keys are copied before the owner of their slots changes. A slot with more keys is moved alone.
     private static final long KEYS_AT_ONCE = 100_000;
 
+    /// Slots move in steps of at least this size, even if the target is nearly full.
+    private static final long STEP_BYTES_MIN = 1 << 20;
+
     /// The maximum number of rounds of sending changes before commands are held back. Clients may change keys faster
     /// than they can be sent.
     private static final int ROUNDS_MAX = 10;
 
     private static final int SILENCE_SECONDS_MAX = 2;
+    private static final int ANSWER_SECONDS_MAX = 10;
 
     /// How many consecutive attempts may fail.
     private static final int ATTEMPTS = 20;
@@ -278,21 +288,14 @@ public final class SlotMigrations implements AutoCloseable {
                 if (migration.state().isOver()) {
                     return;
                 }
-                var some = some(left, slots);
-                if (some.isEmpty()) {
+                if (left.stream().noneMatch(slots::isOwnShard)) {
                     migration.enter(
                             SlotMigration.State.FAILED,
                             "Slots are not served by this node any more: " + SlotRanges.text(SlotRanges.ranges(left)),
                             clock.nowMs());
                     return;
                 }
-                long keys = some.stream()
-                        .mapToLong(slot -> dispatch.keyspace().size(SlotReceiver.DATABASE, slot))
-                        .sum();
-                var reason = transfer(some, migration, limit, channel);
-                if (reason == null) {
-                    migration.moved(some, keys, clock.nowMs());
-                }
+                var reason = moveSome(left, slots, migration, limit, channel);
                 migration.endCommit(clock.nowMs());
                 if (reason == null) {
                     failures = 0;
@@ -328,19 +331,65 @@ public final class SlotMigrations implements AutoCloseable {
         migration.enter(SlotMigration.State.FAILED, reason, clock.nowMs());
     }
 
-    /// The next slots to move; empty if all remaining slots already belong to other shards.
-    private BitSet some(BitSet left, SlotMap slots) {
+    /// Moves the first of the slots that are left.
+    ///
+    /// @return the reason why they have not moved; null if they have
+    private @Nullable String moveSome(
+            BitSet left, SlotMap slots, SlotMigration migration, RateLimit limit, ManagedChannel channel)
+            throws InterruptedException {
+        SlotLoadsReply target;
+        try {
+            target = loadsOf(channel);
+        } catch (StatusRuntimeException unanswered) {
+            return "the target does not answer: " + PeerErrors.reason(unanswered);
+        }
+        var some = some(
+                left, slots, target.hasRoomBytes() ? Math.max(STEP_BYTES_MIN, target.getRoomBytes()) : Long.MAX_VALUE);
+        var refusal = OrphanedKeys.refusal(some, dispatch.state().slots(), migration.target, target.getKeysList());
+        if (!refusal.isEmpty()) {
+            fail(migration, refusal);
+            return refusal;
+        }
+        long keys = some.stream()
+                .mapToLong(slot -> dispatch.keyspace().size(SlotReceiver.DATABASE, slot))
+                .sum();
+        var reason = transfer(some, migration, limit, channel);
+        if (reason == null) {
+            migration.moved(some, keys, clock.nowMs());
+        }
+        return reason;
+    }
+
+    private static SlotLoadsReply loadsOf(ManagedChannel target) {
+        try {
+            return SlotBalanceGrpc.newBlockingStub(target)
+                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                    .loads(SlotLoadsRequest.newBuilder().setAlways(true).build());
+        } catch (StatusRuntimeException unanswered) {
+            if (unanswered.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+                return SlotLoadsReply.getDefaultInstance(); // a node with an older version, which cannot say
+            }
+            throw unanswered;
+        }
+    }
+
+    /// The next slots to move: at least one, even if it is larger than `bytesMax`.
+    private BitSet some(BitSet left, SlotMap slots, long bytesMax) {
         var some = new BitSet();
         long count = 0;
-        for (int slot = left.nextSetBit(0); slot >= 0; slot = left.nextSetBit(slot + 1)) {
-            if (!slots.isOwnShard(slot)) {
-                continue; // another command has moved it
+        long bytes = 0;
+        try (var sizes = new SlotSizes(dispatch.keyspace())) {
+            for (int slot = left.nextSetBit(0); slot >= 0; slot = left.nextSetBit(slot + 1)) {
+                if (!slots.isOwnShard(slot)) {
+                    continue; // another command has moved it
+                }
+                count += dispatch.keyspace().size(SlotReceiver.DATABASE, slot);
+                bytes += bytesMax == Long.MAX_VALUE ? 0 : sizes.bytes(slot);
+                if ((count > KEYS_AT_ONCE || bytes > bytesMax) && !some.isEmpty()) {
+                    break;
+                }
+                some.set(slot);
             }
-            count += dispatch.keyspace().size(SlotReceiver.DATABASE, slot);
-            if (count > KEYS_AT_ONCE && !some.isEmpty()) {
-                break;
-            }
-            some.set(slot);
         }
         return some;
     }
@@ -361,15 +410,6 @@ public final class SlotMigrations implements AutoCloseable {
     /// @return the reason why they have not moved; null if they have
     private @Nullable String transfer(BitSet some, SlotMigration migration, RateLimit limit, ManagedChannel channel)
             throws InterruptedException {
-        try {
-            var refusal = OrphanedKeys.refusal(some, dispatch.state().slots(), migration.target, channel);
-            if (!refusal.isEmpty()) {
-                fail(migration, refusal);
-                return refusal;
-            }
-        } catch (IOException unanswered) {
-            return String.valueOf(unanswered.getMessage());
-        }
         var begun = propose(TransferSlots.newBuilder()
                 .setStep(Step.BEGIN)
                 .setTargetId(migration.target)

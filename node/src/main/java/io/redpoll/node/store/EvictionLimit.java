@@ -6,6 +6,7 @@ import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.memory.ShortageTimer;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.process.MemoryCeiling;
+import java.util.OptionalLong;
 
 /// The size of the data above which keys are evicted or writes are refused: `maxmemory`, or less if the process takes
 /// too much memory for it. Safe for any thread.
@@ -47,6 +48,15 @@ public final class EvictionLimit {
         return configured == 0
                 ? fittingBytes
                 : Math.min(fittingBytes, configured - Math.min(countedBytes, configured / 8));
+    }
+
+    /// How much data this node can receive at once: so that a cache keeps most of its keys, or else so that a tenth
+    /// of the limit stays free for writes. Empty if there is no limit.
+    public OptionalLong roomBytes() {
+        long limit = bytes();
+        return limit == NONE
+                ? OptionalLong.empty()
+                : OptionalLong.of(isCache() ? limit / 4 : Math.max(0, limit - limit / 10 - slab.used()));
     }
 
     /// Adapts the limit to the memory that everything else in the process leaves to the allocator. At least a ninth of

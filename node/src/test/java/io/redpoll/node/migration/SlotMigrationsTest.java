@@ -59,6 +59,18 @@ class SlotMigrationsTest {
         assertEquals("[$one, $two]", cluster.atTarget.ask("MGET {k}1 {k}2"));
     }
 
+    @Test
+    void aCacheReceivesMoreThanItsMemoryInSteps() throws IOException {
+        cluster.atTarget.ask("CONFIG SET maxmemory 20mb maxmemory-policy allkeys-lru");
+        for (int i = 0; i < 400; i++) {
+            cluster.atSource.ask("SETRANGE " + i + " 100000 x");
+        }
+
+        cluster.atSource.ask("CLUSTER MIGRATESLOTS SLOTSRANGE 0 16383 NODE " + cluster.targetId);
+
+        awaitState("success");
+    }
+
     /// redis-py fails if ASK names a node that it does not know yet.
     @Test
     void clientsAreRedirectedWithMoved() throws IOException {

@@ -22,6 +22,7 @@ import io.redpoll.sentinel.raft.ControlGroup;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /// Monitors the load of all slots, and moves some of them if a shard has much more load than others.
@@ -118,8 +119,16 @@ public final class AutoRebalance implements AutoCloseable {
                 && replies.stream().noneMatch(SlotLoadsReply::getMigrating);
         var loads = history.add(reports, isQuiet);
         if (isQuiet) {
-            act(mode, map, policy.look(map.getShardsList(), loads.weights(), clock.nowNs()), loads);
+            var plan = policy.look(map.getShardsList(), loads.weights(), clock.nowNs());
+            act(mode, map, RebalancePolicy.fitting(plan, loads.bytes(), roomBytes(reports)), loads);
         }
+    }
+
+    private static Map<String, Long> roomBytes(Map<String, LoadHistory.Report> reports) {
+        return reports.entrySet().stream()
+                .filter(entry -> entry.getValue().own().hasRoomBytes())
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, entry -> entry.getValue().own().getRoomBytes()));
     }
 
     private boolean isNodeMissing(ClusterMap map) {

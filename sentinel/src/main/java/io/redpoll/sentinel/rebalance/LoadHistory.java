@@ -35,6 +35,9 @@ final class LoadHistory {
                     .setModeValue(reply.getModeValue())
                     .setMigrating(reply.getMigrating())
                     .setMeasuredUs(reply.getMeasuredUs());
+            if (reply.hasRoomBytes()) {
+                own.setRoomBytes(reply.getRoomBytes());
+            }
             SlotRanges.of(shard.getSlotsList()).stream().forEach(slot -> {
                 if (reply.getKeysCount() == HashSlot.COUNT && reply.getBytesCount() == HashSlot.COUNT) {
                     own.addKeys(reply.getKeys(slot)).addBytes(reply.getBytes(slot));

@@ -111,6 +111,23 @@ final class RebalancePolicy {
         return all == 0 ? 0 : largest / all * shards.size();
     }
 
+    /// The steps of a plan for which their targets have memory.
+    ///
+    /// @param bytes size of each slot
+    /// @param roomBytes how much each master can receive, by node id; no entry if there is no limit
+    static SlotPlan fitting(SlotPlan plan, long[] bytes, Map<String, Long> roomBytes) {
+        var leftBytes = new HashMap<>(roomBytes);
+        var steps = new ArrayList<Step>();
+        for (var step : plan.steps()) {
+            long left = leftBytes.getOrDefault(step.target().getMaster(), Long.MAX_VALUE) - bytes[step.slot()];
+            if (left > 0) {
+                leftBytes.put(step.target().getMaster(), left);
+                steps.add(step);
+            }
+        }
+        return new SlotPlan(steps);
+    }
+
     /// Begins to move the first slots of a plan, from one shard to another.
     ///
     /// @param bytes size of each slot

@@ -39,6 +39,7 @@ class RebalancePolicyTest {
         for (int i = 0; i < slots.size(); i++) {
             shards.add(ShardEntry.newBuilder()
                     .setId("shard-" + i)
+                    .setMaster("master-" + i)
                     .addAllSlots(SlotRanges.ranges(slots.get(i)))
                     .build());
         }
@@ -195,5 +196,22 @@ class RebalancePolicyTest {
             run(30);
         }
         assertTrue(moved > 0);
+    }
+
+    @Test
+    void aShardGetsOnlyTheSlotsForWhichItHasMemory() {
+        split(1);
+        slots.add(new BitSet());
+        for (int slot = 0; slot < HashSlot.COUNT; slot++) {
+            loads.set(slot, 10, 1_000, 0);
+        }
+        look();
+        var plan = look();
+
+        assertEquals(plan, RebalancePolicy.fitting(plan, loads.bytes(), Map.of("master-0", 0L)));
+        assertEquals(
+                plan.steps().subList(0, 10),
+                RebalancePolicy.fitting(plan, loads.bytes(), Map.of("master-1", 10_500L))
+                        .steps());
     }
 }

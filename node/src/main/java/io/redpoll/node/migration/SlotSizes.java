@@ -1,0 +1,44 @@
+package io.redpoll.node.migration;
+
+import io.redpoll.node.store.Access;
+import io.redpoll.node.store.Keyspace;
+
+/// Estimates the size of slots from a few of their keys. A few large keys can make the result wrong many times
+/// over. Used by one thread, which holds no slot lock.
+final class SlotSizes implements AutoCloseable {
+    /// How many keys of a slot are measured to estimate the size of all.
+    private static final int KEYS_LOOKED_AT = 5;
+
+    /// How many elements of a large value are measured.
+    private static final int ELEMENTS_LOOKED_AT = 5;
+
+    private final Keyspace keyspace;
+    private final Access access;
+
+    SlotSizes(Keyspace keyspace) {
+        this.keyspace = keyspace;
+        this.access = keyspace.access();
+        access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
+    }
+
+    long bytes(int slot) {
+        if (keyspace.size(SlotReceiver.DATABASE, slot) == 0) {
+            return 0;
+        }
+        var keys = access.keys();
+        var seen = new long[1];
+        keyspace.locks().lock(slot);
+        try {
+            int count = keys.keysInSlot(
+                    slot, KEYS_LOOKED_AT, (key, type) -> seen[0] += Math.max(0, keys.bytes(key, ELEMENTS_LOOKED_AT)));
+            return count == 0 ? 0 : seen[0] * keys.countInSlot(slot) / count;
+        } finally {
+            keyspace.locks().unlock(slot);
+        }
+    }
+
+    @Override
+    public void close() {
+        access.close();
+    }
+}
