@@ -86,6 +86,29 @@ class ImportTest {
         }
     }
 
+    @Test
+    void aFlushAtTheSourceDoesNotDeleteTheKeysOfTheTarget(LocalServers servers) throws Exception {
+        var target = servers.startNode("--save", "");
+        Wire.ask(target, "SET", "own", "1");
+        var enter = servers.directory().resolve("enter");
+        try (var redis = redis(servers);
+                var from = client(redis)) {
+            from.ask("SET", "copied", "1");
+            var imported = CompletableFuture.supplyAsync(
+                    () -> run(withEnter(enter, importFrom(redis, target, "--follow", "--replace"))),
+                    Thread::startVirtualThread);
+            Await.until("the first copy", PATIENCE, () -> Wire.ask(target, "GET", "copied") != null);
+
+            from.ask("FLUSHDB");
+            Files.createFile(enter);
+
+            var outcome = imported.join();
+            assertEquals(1, outcome.code(), outcome.output());
+            assertTrue(outcome.output().contains("a client of the source sent FLUSHDB"), outcome.output());
+            assertEquals("1", Wire.ask(target, "GET", "own"));
+        }
+    }
+
     /// The writer extends the expiry of keys before they are copied, and renames lists to other slots.
     @Test
     void followsAWriterIntoACluster(LocalServers servers) throws Exception {

@@ -45,6 +45,7 @@ final class CommandSender {
     private final List<Pipeline> masters;
     private final BitSet slots;
     private final SkippedData leftOut;
+    private final boolean hadKeys;
     private final CrossSlotCommand crossSlot;
     private int database;
     private boolean isAcknowledgementWanted;
@@ -74,7 +75,9 @@ final class CommandSender {
 
     /// @param masters connections to the target's nodes, in their order
     /// @param slots the slots of the source master; only their keys are changed
-    CommandSender(TargetMasters target, List<Pipeline> masters, BitSet slots, SkippedData leftOut) {
+    /// @param hadKeys whether the target had keys before the import
+    CommandSender(TargetMasters target, List<Pipeline> masters, BitSet slots, SkippedData leftOut, boolean hadKeys) {
+        this.hadKeys = hadKeys;
         this.target = target;
         this.masters = masters;
         this.slots = slots;
@@ -140,6 +143,7 @@ final class CommandSender {
         if (name.equals("flushdb") && target.isCluster() && database != 0) {
             return;
         }
+        requireNoOwnKeys(name);
         if (slots.cardinality() < HashSlot.COUNT) {
             masters.forEach(this::removeKeysOfSource);
             return;
@@ -176,7 +180,15 @@ final class CommandSender {
         if (target.isCluster()) {
             leftOut.add("commands that exchange databases, which a cluster does not have");
         } else {
+            requireNoOwnKeys("swapdb");
             masters.forEach(master -> master.send(command.words()));
+        }
+    }
+
+    private void requireNoOwnKeys(String name) {
+        if (hadKeys) {
+            throw new OperatorException("a client of the source sent " + name.toUpperCase(Locale.ROOT)
+                    + ", which would also affect the keys that the target had before the import");
         }
     }
 

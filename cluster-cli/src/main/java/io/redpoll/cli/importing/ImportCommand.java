@@ -106,6 +106,9 @@ public final class ImportCommand implements Callable<Integer> {
     private @Nullable SnapshotComparison comparison;
     private boolean hasCaughtUp;
 
+    /// Whether the target had keys before the import.
+    private boolean hadKeys;
+
     public ImportCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -153,7 +156,8 @@ public final class ImportCommand implements Callable<Integer> {
                         .sum();
             }
         }
-        if (there > 0 && !isReplacing) {
+        hadKeys = there > 0;
+        if (hadKeys && !isReplacing) {
             throw new OperatorException("the target is not empty: it holds %s keys. Use --replace to overwrite the keys"
                             .formatted(Terminal.figure(there))
                     + " that the source has, too");
@@ -193,8 +197,9 @@ public final class ImportCommand implements Callable<Integer> {
         try {
             run(sources, sourceCredentials, target, directory);
         } catch (OperatorException e) {
-            throw new OperatorException(e.getMessage()
-                    + (keys.get() == 0 ? "" : "; the target has only a part of the data: empty it and begin again"));
+            var remedy = hadKeys ? "" : ": empty it and begin again";
+            throw new OperatorException(
+                    e.getMessage() + (keys.get() == 0 ? "" : "; the target has only a part of the data" + remedy));
         }
     }
 
@@ -331,7 +336,7 @@ public final class ImportCommand implements Callable<Integer> {
         try (var tasks = new Tasks<Boolean>()) {
             for (var source : imports) {
                 tasks.begin(() -> {
-                    source.follow();
+                    source.follow(hadKeys);
                     return true;
                 });
             }

@@ -87,9 +87,11 @@ final class SourceImport implements AutoCloseable {
     }
 
     /// Runs the later commands on the target until [#end()] is reached.
-    void follow() {
+    ///
+    /// @param hadKeys whether the target had keys before the import
+    void follow(boolean hadKeys) {
         var connections = connect(true);
-        try (var commands = new CommandReplay(link, new CommandSender(target, connections, slots, leftOut))) {
+        try (var commands = new CommandReplay(link, new CommandSender(target, connections, slots, leftOut, hadKeys))) {
             stream = commands;
             commands.run(() -> end);
         } finally {
@@ -97,7 +99,7 @@ final class SourceImport implements AutoCloseable {
         }
     }
 
-    /// Called when clients no longer write: [#follow()] then ends at the master's current offset.
+    /// Called when clients no longer write: [#follow(boolean)] then ends at the master's current offset.
     void end() {
         end = offset();
     }
