@@ -32,7 +32,7 @@ final class MapFile {
     }
 
     /// Replaces the file as a whole.
-    void write(ClusterMap map) throws IOException {
+    synchronized void write(ClusterMap map) throws IOException {
         DurableFile.write(file, map.toByteArray());
     }
 }

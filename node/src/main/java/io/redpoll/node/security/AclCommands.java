@@ -331,9 +331,7 @@ public final class AclCommands implements Family {
     /// Replies with OK when the file is on disk.
     void aclSave(Call call) {
         try {
-            var all = users.all();
-            requireFile().write(all);
-            changes.configured(all.stream().map(AclUser::line).toList());
+            changes.save(requireFile());
         } catch (IOException e) {
             throw CommandException.error(
                     "There was an error trying to save the ACLs. Please check the server logs for more"

@@ -52,6 +52,7 @@ public final class UserChanges {
     private final Runnable changed;
     private final Cluster cluster;
 
+    private final Object saving = new Object();
     private final AtomicBoolean isPublishing = new AtomicBoolean();
     private final AtomicReference<CompletableFuture<@Nullable String>> lastChange =
             new AtomicReference<>(CompletableFuture.<@Nullable String>completedFuture(null));
@@ -154,6 +155,15 @@ public final class UserChanges {
             throw from.wrong(" " + e.reason());
         }
         call.reply().ok();
+    }
+
+    /// ACL SAVE. One runs at a time, so that the file has the latest users.
+    void save(AclFile to) throws IOException {
+        synchronized (saving) {
+            var all = users.all();
+            to.write(all);
+            configured(all.stream().map(AclUser::line).toList());
+        }
     }
 
     /// The file that `aclfile` names; null if there is none.

@@ -277,6 +277,22 @@ class AclCommandsTest {
     }
 
     @Test
+    void concurrentSavesSucceed(@TempDir Path directory) throws Exception {
+        var file = Files.writeString(directory.resolve("users.acl"), "user alice on >a ~* +@all\n");
+        try (var node = TestServers.start("--aclfile", file.toString(), "--io-threads", "2");
+                var one = new RespClient(node.port());
+                var other = new RespClient(node.port())) {
+            for (int i = 0; i < 50; i++) {
+                one.send("ACL SAVE");
+                other.send("ACL SAVE");
+                assertEquals("+OK", one.read());
+                assertEquals("+OK", other.read());
+                assertTrue(Files.readString(file).contains("user alice"));
+            }
+        }
+    }
+
+    @Test
     void usersStandInTheConfiguration() throws IOException {
         try (var node = TestServers.start("--user", "default on nopass ~* &* +@all -flushdb", "--user", "b off");
                 var admin = new RespClient(node.port())) {

@@ -15,7 +15,7 @@ public final class DurableFile {
     private DurableFile() {}
 
     /// Replaces the content of a file, or creates the file with mode 600. The content is on disk when this method
-    /// returns.
+    /// returns. Two threads must not write the same file at once: one would publish the other's unfinished copy.
     public static void write(Path file, byte[] content) throws IOException {
         var unfinished = file.resolveSibling(file.getFileName() + UNFINISHED);
         try (var channel = PrivateFiles.createReplacement(unfinished, file, PrivateFiles.OWNER)) {
