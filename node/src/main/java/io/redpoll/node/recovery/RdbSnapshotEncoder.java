@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Converts a snapshot to an RDB file, without the checksum at its end.
 ///
 /// The file is the concatenation of all pieces. The thread that runs the snapshot has one buffer, and all other threads
-/// share a second one, so that they wait only for each other. The snapshot's thread takes pieces from both buffers.
+/// share two more, so that they wait only for each other. The snapshot's thread takes pieces from all buffers.
 final class RdbSnapshotEncoder implements SnapshotEncoder {
     private static final int NO_DATABASE = -1;
 
@@ -53,10 +53,8 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     /// Used by the thread that runs the snapshot.
     private final Part walked;
 
-    /// Used by all other threads, which synchronize on this object.
-    private final Part handedOver;
-
-    private final OverwrittenRecords overwritten;
+    /// Used by all other threads.
+    private final OverwrittenRecords<Part> overwritten;
 
     /// Null if nothing is compressed. Used by the thread that takes pieces.
     private final @Nullable RdbWriter compressing;
@@ -76,8 +74,8 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             MemoryCeiling ceiling) {
         int splitBytes = ceiling.bytes() == 0 ? SPLIT_BYTES : LIMITED_SPLIT_BYTES;
         this.walked = new Part(new PieceQueue(directory, "values-", ceiling), splitBytes);
-        this.handedOver = new Part(new PieceQueue(directory, "old-values-", ceiling), splitBytes);
-        this.overwritten = new OverwrittenRecords(handedOver, handedOver::size);
+        this.overwritten = new OverwrittenRecords<>(
+                purpose -> new Part(new PieceQueue(directory, purpose, ceiling), splitBytes), Part::size);
         this.version = version;
         this.keyspace = keyspace;
         this.tellsFrequency = policy.countsUses();
@@ -87,7 +85,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         this.begun = new AtomicIntegerArray(keyspace.databases());
         this.compressing = compresses ? new RdbWriter().beginsWith(BUFFER_BYTES).compresses(true) : null;
         walked.writer.marks(compresses);
-        handedOver.writer.marks(compresses);
+        overwritten.forEach(part -> part.writer.marks(compresses));
     }
 
     /// Bytes that are being collected.
@@ -198,7 +196,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             keys[i] = keyspace.size(i);
             volatileKeys[i] = keyspace.volatileKeys(i);
         }
-        handedOver.writer.writes(version, nowMs);
+        overwritten.forEach(part -> part.writer.writes(version, nowMs));
         var writer = walked.writer.writes(version, nowMs);
         writer.header();
         if (base != null) {
@@ -238,13 +236,18 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     }
 
     @Override
+    public SnapshotSink ofLargeValues() {
+        return overwritten.ofLargeValues();
+    }
+
+    @Override
     public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        overwritten.string(database, key, value, expiresAtMs, mark);
+        overwritten.ofSmallValues().string(database, key, value, expiresAtMs, mark);
     }
 
     @Override
     public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        overwritten.elements(database, key, value, expiresAtMs, mark);
+        overwritten.ofSmallValues().elements(database, key, value, expiresAtMs, mark);
     }
 
     @Override
@@ -254,9 +257,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     @Override
     public long size() {
-        synchronized (handedOver) {
-            return walked.size() + handedOver.size();
-        }
+        return walked.size() + overwritten.size();
     }
 
     @Override
@@ -273,11 +274,12 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     /// to wait for the compression.
     @Override
     public @Nullable ByteBuf take() {
-        var piece = unfinished == handedOver ? null : walked.take();
+        var piece = overwritten.take(part -> part == unfinished, Part::take);
         if (piece == null) {
-            synchronized (handedOver) {
-                piece = handedOver.take();
-            }
+            piece = walked.take();
+        }
+        if (piece == null) {
+            piece = overwritten.take(_ -> true, Part::take);
         }
         if (piece == null) {
             return null;
@@ -303,18 +305,13 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     /// How many hashes were written without the times at which their fields expire.
     long hashesWithoutTimes() {
-        synchronized (handedOver) {
-            return walked.writer.hashesWithoutTimes() + handedOver.writer.hashesWithoutTimes();
-        }
+        return walked.writer.hashesWithoutTimes() + overwritten.sum(part -> part.writer.hashesWithoutTimes());
     }
 
     @Override
     public void close() {
-        overwritten.close();
+        overwritten.close(Part::close);
         walked.close();
-        synchronized (handedOver) {
-            handedOver.close();
-        }
         if (compressing != null) {
             compressing.close();
         }

@@ -28,16 +28,14 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
     /// Used by the thread that runs the snapshot.
     private final Part walked;
 
-    /// Used by all other threads, which synchronize on this object.
-    private final Part handedOver;
-
-    private final OverwrittenRecords overwritten;
+    /// Used by all other threads.
+    private final OverwrittenRecords<Part> overwritten;
 
     /// @param directory for pieces that do not fit under the ceiling
     public RespSnapshotEncoder(Path directory, MemoryCeiling ceiling) {
         walked = new Part(new PieceQueue(directory, "values-", ceiling));
-        handedOver = new Part(new PieceQueue(directory, "old-values-", ceiling));
-        overwritten = new OverwrittenRecords(handedOver, handedOver::size);
+        overwritten =
+                new OverwrittenRecords<>(purpose -> new Part(new PieceQueue(directory, purpose, ceiling)), Part::size);
     }
 
     private static byte[] word(String text) {
@@ -149,31 +147,29 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
     }
 
     @Override
+    public SnapshotSink ofLargeValues() {
+        return overwritten.ofLargeValues();
+    }
+
+    @Override
     public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        overwritten.string(database, key, value, expiresAtMs, mark);
+        overwritten.ofSmallValues().string(database, key, value, expiresAtMs, mark);
     }
 
     @Override
     public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        overwritten.elements(database, key, value, expiresAtMs, mark);
+        overwritten.ofSmallValues().elements(database, key, value, expiresAtMs, mark);
     }
 
     @Override
     public long size() {
-        synchronized (handedOver) {
-            return walked.size() + handedOver.size();
-        }
+        return walked.size() + overwritten.size();
     }
 
     @Override
     public @Nullable ByteBuf take() {
         var piece = walked.take();
-        if (piece != null) {
-            return piece;
-        }
-        synchronized (handedOver) {
-            return handedOver.take();
-        }
+        return piece != null ? piece : overwritten.take(_ -> true, Part::take);
     }
 
     @Override
@@ -188,17 +184,12 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
 
     @Override
     public long records() {
-        synchronized (handedOver) {
-            return walked.records + handedOver.records;
-        }
+        return walked.records + overwritten.sum(part -> part.records);
     }
 
     @Override
     public void close() {
-        overwritten.close();
+        overwritten.close(Part::clear);
         walked.clear();
-        synchronized (handedOver) {
-            handedOver.clear();
-        }
     }
 }

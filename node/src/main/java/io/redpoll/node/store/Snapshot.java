@@ -183,7 +183,7 @@ public final class Snapshot {
             }
             if (!hasIt) {
                 shown++;
-                copy(database, record, views, walked);
+                copy(database, record, views, walked, walked);
             }
         });
         if (left == 0) {
@@ -222,15 +222,16 @@ public final class Snapshot {
         if (!KeyRecord.isHandedOver(record)) {
             KeyRecord.setHandedOver(record, true);
             var moved = swaps;
-            copy(moved == null ? database : moved.numbersAtCut[database], record, theirs, sink);
+            copy(moved == null ? database : moved.numbersAtCut[database], record, theirs, sink, sink.ofLargeValues());
         }
     }
 
-    private void copy(int database, long record, Views theirs, SnapshotSink to) {
+    private void copy(int database, long record, Views theirs, SnapshotSink ifSmall, SnapshotSink ifLarge) {
         if (copySteps(record) > BRIEF_STEPS_MAX) {
-            keyspace.holdForLong(KeyRecord.key(record, theirs.key).slot(), () -> show(database, record, theirs, to));
+            keyspace.holdForLong(
+                    KeyRecord.key(record, theirs.key).slot(), () -> show(database, record, theirs, ifLarge));
         } else {
-            show(database, record, theirs, to);
+            show(database, record, theirs, ifSmall);
         }
     }
 

@@ -13,6 +13,12 @@ public interface SnapshotSink {
         return this;
     }
 
+    /// A separate sink for the large values that other threads are about to change, so that small ones do not have
+    /// to wait for them.
+    default SnapshotSink ofLargeValues() {
+        return this;
+    }
+
     /// Whether the thread that runs the snapshot should release the slot, so that the data in the sink can be
     /// processed.
     default boolean isFull() {

@@ -12,6 +12,7 @@ import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.family.ListCommands;
 import io.redpoll.node.family.StreamCommands;
 import io.redpoll.node.family.StreamGroupCommands;
 import io.redpoll.node.family.StreamPendingCommands;
@@ -57,6 +58,7 @@ class UnderestimatedWorkTest {
     void declareCommands() {
         dispatch.commands(CommandTable.of(
                 new StringCommands(() -> 512 << 20),
+                new ListCommands(),
                 new StreamCommands(),
                 new StreamReadCommands(),
                 new StreamGroupCommands(),
@@ -114,9 +116,9 @@ class UnderestimatedWorkTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"SETRANGE k 20000000 x", "XADD k * field LARGE"})
+    @ValueSource(strings = {"SETRANGE k 20000000 x", "RPUSH k LARGE LARGE"})
     void snapshotOfALargeValueHoldsBackOnlyItsReaders(String write) {
-        loop.client(dispatch).ask(write.replace("LARGE", "x".repeat(20_000_000)));
+        loop.client(dispatch).ask(write.replace("LARGE", "x".repeat(10_000_000)));
 
         assertTrue(beginSnapshot().run());
 
