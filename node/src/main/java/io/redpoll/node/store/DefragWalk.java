@@ -122,10 +122,16 @@ final class DefragWalk {
             return;
         }
         long value = KeyRecord.valueAddress(moved);
-        if (ExternalValues.isLarge(encoding, value) && KeyRecord.keyLength(moved) <= COPIED_KEY_BYTES_MAX) {
+        if (!ExternalValues.isLarge(encoding, value)) {
+            moveAtOnce(encoding, value);
+        } else if (KeyRecord.keyLength(moved) <= COPIED_KEY_BYTES_MAX) {
             large.add(copyOfKey(moved));
-            return;
+        } else {
+            keyspace.holdForLong(KeyRecord.key(moved, new Slice()).slot(), () -> moveAtOnce(encoding, value));
         }
+    }
+
+    private void moveAtOnce(int encoding, long value) {
         long position = 0;
         do {
             position = values.step(encoding, value, position);

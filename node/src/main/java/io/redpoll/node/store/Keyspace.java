@@ -504,7 +504,7 @@ public final class Keyspace {
         }
     }
 
-    /// Sets what to call when a snapshot keeps a lock for long. Its result is run afterwards.
+    /// Sets what to call when a snapshot or the defragmenter keeps a lock for long. Its result is run afterwards.
     public void onLongHold(Supplier<Runnable> listener) {
         longHolds = listener;
     }
