@@ -47,8 +47,10 @@ public interface ScriptCalls {
     /// on when a script begins.
     void propagate(boolean does);
 
-    /// Whether a command that may change data was run.
-    boolean hasWritten();
+    /// Makes all further writes of the script fail, so that it can be killed. Safe for any thread.
+    ///
+    /// @return false, without any effect, if a write has begun
+    boolean tryForbidWrites();
 
     /// Whether the script can be aborted and run again without doing anything twice.
     boolean mayRestart();

@@ -25,7 +25,6 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     private final Call call;
     private long startedMs;
     private long startedNs;
-    private boolean written;
 
     ReplayedScript(DispatchControl control, Session replay, CommandFinder finder, Access access) {
         this.finder = finder;
@@ -43,7 +42,6 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         session.reply().protocol(2);
         startedMs = nowMs;
         startedNs = System.nanoTime();
-        written = false;
     }
 
     @Override
@@ -64,7 +62,6 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         if (command.has(Flag.NOSCRIPT)) {
             throw CommandException.NOT_FROM_SCRIPT;
         }
-        written |= command.isWrite;
         call.begin(session, command, arguments, count);
         access.begin(session.db(), Access.BEFORE_ALL);
         Applier.run(command, command.handler, call);
@@ -79,8 +76,8 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     public void propagate(boolean does) {}
 
     @Override
-    public boolean hasWritten() {
-        return written;
+    public boolean tryForbidWrites() {
+        return false;
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.redpoll.node.store.Access;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.BitSet;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the commands of a script: the locks are held already, and the changes of all commands become one journal
@@ -31,6 +32,13 @@ import org.jspecify.annotations.Nullable;
 final class ScriptDispatcher implements ScriptCalls {
     static final long EXTRA_LOCK_NS_MAX = 100_000_000;
     private static final Bounds NO_SCRIPT = new Bounds(ScriptFlags.UNDECLARED, false, false, () -> true);
+
+    /// Decides the race between a script's first write and a thread that wants to kill the script.
+    private enum Writes {
+        ALLOWED,
+        BEGUN,
+        FORBIDDEN
+    }
 
     private final Dispatcher dispatcher;
     private final CommandTimer timer;
@@ -51,8 +59,10 @@ final class ScriptDispatcher implements ScriptCalls {
     private int restrictions;
     private boolean hasRoom;
     private long startedNs;
-    /// Whether the script has written. Other threads read it to decide whether the script may be stopped.
-    private volatile boolean written;
+    private final AtomicReference<Writes> writes = new AtomicReference<>(Writes.ALLOWED);
+
+    /// Whether a write has run. Unlike in [#writes], one that may still move to a worker thread does not count.
+    private boolean written;
     private boolean published;
     private boolean outerMayMove;
     private boolean within;
@@ -83,6 +93,7 @@ final class ScriptDispatcher implements ScriptCalls {
         startedNs = timer.sinceNs();
         restrictions = isFromMaster() ? 0 : state.restrictions();
         refusalOfWrites = null;
+        writes.setRelease(Writes.ALLOWED);
         written = false;
         published = false;
         within = true;
@@ -115,8 +126,8 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     @Override
-    public boolean hasWritten() {
-        return written;
+    public boolean tryForbidWrites() {
+        return writes.compareAndExchange(Writes.ALLOWED, Writes.FORBIDDEN) != Writes.BEGUN;
     }
 
     @Override
@@ -199,7 +210,17 @@ final class ScriptDispatcher implements ScriptCalls {
             timer.refused(command);
             throw refusalOfWrites;
         }
-        dispatcher.runInScript(session, command, current, Dispatcher.slotOf(command, current));
+        if (command.isWrite
+                && !written
+                && writes.compareAndExchange(Writes.ALLOWED, Writes.BEGUN) == Writes.FORBIDDEN) {
+            throw CommandException.error("Script killed by user");
+        }
+        try {
+            dispatcher.runInScript(session, command, current, Dispatcher.slotOf(command, current));
+        } catch (CommandException e) {
+            written |= command.isWrite && (access.changes() > 0 || e == CommandException.REPLY_ABOVE_LIMIT);
+            throw e;
+        }
         if (command.isRead) {
             remember(current);
         }

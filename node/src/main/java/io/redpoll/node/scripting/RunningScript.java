@@ -105,8 +105,11 @@ final class RunningScript {
     /// Stops the script at its next instruction, unless it may have changed data.
     ///
     /// @return false if the script may have changed data, and therefore keeps running
-    boolean kill() {
-        if (calls.hasWritten()) {
+    synchronized boolean kill() {
+        if (hasEnded) {
+            return true; // its calls may belong to the next script by now
+        }
+        if (!calls.tryForbidWrites()) {
             return false;
         }
         run.stop();
