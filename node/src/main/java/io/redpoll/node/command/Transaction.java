@@ -65,6 +65,11 @@ public final class Transaction {
         return new Transaction(this);
     }
 
+    /// The transaction that watches the keys: this one, unless it is a copy.
+    public Transaction watcher() {
+        return original == null ? this : original;
+    }
+
     /// The session that sent the commands.
     public Session session() {
         return session;

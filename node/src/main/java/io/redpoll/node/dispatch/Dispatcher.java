@@ -486,7 +486,14 @@ public final class Dispatcher implements Runner {
         }
     }
 
-    /// When the batch in progress began.
+    /// Reads the clock again if this thread may have waited long for its locks.
+    void afterLocking() {
+        if (held.isPatient()) {
+            nowMs = clock.nowMs();
+        }
+    }
+
+    /// When the batch in progress began; see also [#afterLocking()].
     long nowMs() {
         return nowMs;
     }
@@ -563,6 +570,7 @@ public final class Dispatcher implements Runner {
 
     /// Runs a handler with the locks held, then records what it changed.
     private void runHeld(Call call, Handler handler, int slot, Requests requests, int request) {
+        afterLocking();
         long start = requests.isInline(request) ? 0 : requests.start(request);
         execution.run(call, handler, slot, start, (int) (requests.end(request) - requests.start(request)), nowMs);
     }

@@ -72,7 +72,7 @@ final class DispatcherServices implements DispatchControl {
         if (transaction != null && transaction.isOpen() && !transaction.isRefused()) {
             makeRoomForQueued(session, transaction.grows());
         }
-        transactions.run(session, dispatcher.nowMs());
+        transactions.run(session);
     }
 
     /// Frees memory for a transaction. As in Redis, the whole EXEC is refused if its commands need memory and there is
@@ -120,8 +120,8 @@ final class DispatcherServices implements DispatchControl {
         var session = call.session();
         boolean isTransaction = transactions.isRunning();
         if (bounds.everywhere() && !held.holdsAll()) {
-            held.release();
-            held.holdAll();
+            dispatcher.router().widenToAll(call);
+            dispatcher.afterLocking();
         }
         int holding = bounds.isReadOnly()
                 ? ServingState.BETWEEN_LEADERS

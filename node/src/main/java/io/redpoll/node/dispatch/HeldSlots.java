@@ -60,6 +60,10 @@ final class HeldSlots {
         isPatient = true;
     }
 
+    boolean isPatient() {
+        return isPatient;
+    }
+
     /// Like [#bePatient()], for a worker thread. Its commands may be slow, so other threads do not wait for its locks.
     void beOfWorker() {
         bePatient();
@@ -82,10 +86,23 @@ final class HeldSlots {
         return refusal;
     }
 
+    /// Takes a lock. A worker lets the clients of event loops go first, or else a series of slow commands would
+    /// starve them.
+    ///
     /// @param holdsOthers whether this thread holds other locks, which it can release
     /// @return false if a slow command holds the lock, or if this thread must back off
     private boolean tryLock(int slot, boolean holdsOthers) {
-        return locks.tryLock(slot) || await(slot, holdsOthers);
+        while (locks.tryLock(slot) || await(slot, holdsOthers)) {
+            if (!isOfWorker || holdsOthers || !longCommands.hasWaitingClients()) {
+                return true;
+            }
+            locks.unlock(slot);
+            longCommands.yieldToClients();
+            if (locks.tryLock(slot)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean await(int slot, boolean holdsOthers) {

@@ -122,6 +122,16 @@ public final class LongCommands {
         pauses.lookAgain();
     }
 
+    /// See [Pauses#hasLockWaiters()].
+    boolean hasWaitingClients() {
+        return pauses.hasLockWaiters();
+    }
+
+    /// See [Pauses#yieldToLockWaiters()].
+    void yieldToClients() {
+        pauses.yieldToLockWaiters();
+    }
+
     /// Whether a slow command may hold all locks, so that no key can be evicted.
     boolean isEverythingHeld() {
         return isEverythingHeld;

@@ -8,6 +8,8 @@ import io.redpoll.node.store.SlotLocks;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 
 /// Sessions whose commands are held back. Safe for any thread. These commands wait:
@@ -29,12 +31,24 @@ public final class Pauses {
             | ServingState.DISK_BEHIND
             | ServingState.SLOTS_FROZEN;
 
+    /// How long worker threads wait for an event loop to run a command that was woken.
+    private static final long YIELD_NS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
+
+    private static final long YIELD_POLL_NS = 50_000;
+
     private final ServingState state;
     private final SlotLocks locks;
     private final Runnable ended;
     /// The waiting sessions, in the order in which they arrived and will continue. The value is the slot whose lock the
     /// session needs from a worker thread, or [Frame#NO_SLOT].
     private final Map<Session, Integer> waiting = new LinkedHashMap<>();
+
+    /// How many of them need a slot's lock, and how many such sessions were woken but have not tried again yet.
+    private final AtomicInteger lockWaiters = new AtomicInteger();
+
+    private final AtomicInteger wokenLockWaiters = new AtomicInteger();
+    private volatile long lockWaiterWokenNs = System.nanoTime();
+
     private long clientPauseBeganNs;
     /// The duration of the current CLIENT PAUSE; 0 if there is none.
     private long clientPauseMs;
@@ -51,7 +65,11 @@ public final class Pauses {
     /// @param slot the slot that a worker thread had locked, if that is why the request was not run; otherwise
     ///     [Frame#NO_SLOT]
     synchronized void await(Session session, int slot) {
+        forget(session);
         waiting.put(session, slot);
+        if (slot != Frame.NO_SLOT) {
+            lockWaiters.incrementAndGet();
+        }
         session.await(new Waiting() {
             @Override
             public void cancel() {
@@ -66,7 +84,10 @@ public final class Pauses {
     }
 
     private synchronized void forget(Session session) {
-        waiting.remove(session);
+        var slot = waiting.remove(session);
+        if (slot != null && slot != Frame.NO_SLOT) {
+            lockWaiters.decrementAndGet();
+        }
     }
 
     /// Begins to hold commands back. To wait for the commands in progress, lock and unlock each slot afterwards.
@@ -138,6 +159,21 @@ public final class Pauses {
         wakeUnless(this::isHeld);
     }
 
+    /// Whether a client has found a lock taken by a slow command, and has not tried again since.
+    boolean hasLockWaiters() {
+        return lockWaiters.get() > 0 || wokenLockWaiters.get() > 0;
+    }
+
+    /// Wakes the clients whose locks are free, and waits briefly until they have tried again. The caller holds no
+    /// lock.
+    void yieldToLockWaiters() {
+        wakeUnless(slot -> slot == Frame.NO_SLOT || isHeld(slot));
+        long sinceNs = lockWaiterWokenNs;
+        while (wokenLockWaiters.get() > 0 && System.nanoTime() - sinceNs < YIELD_NS_MAX) {
+            LockSupport.parkNanos(YIELD_POLL_NS);
+        }
+    }
+
     private boolean isHeld(int slot) {
         return slot != Frame.NO_SLOT && locks.isHeldForLong(slot);
     }
@@ -153,9 +189,23 @@ public final class Pauses {
             var entry = entries.next();
             if (!isHeld.test(entry.getValue())) {
                 var session = entry.getKey();
-                session.connection().execute(session::wake);
+                if (entry.getValue() == Frame.NO_SLOT) {
+                    session.connection().execute(session::wake);
+                } else {
+                    wakeLockWaiter(session);
+                }
                 entries.remove();
             }
         }
+    }
+
+    private void wakeLockWaiter(Session session) {
+        lockWaiterWokenNs = System.nanoTime();
+        wokenLockWaiters.incrementAndGet();
+        lockWaiters.decrementAndGet();
+        session.connection().execute(() -> {
+            session.wake();
+            session.connection().execute(wokenLockWaiters::decrementAndGet); // after the task that runs the command
+        });
     }
 }

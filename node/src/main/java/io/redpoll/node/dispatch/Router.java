@@ -57,8 +57,19 @@ final class Router {
         requireKeysThawed(call);
         lock(command);
         requireStillLeader(held.onlySlot(), command, session);
+        requireFoundKeys(call);
+    }
+
+    /// Replaces the locks of a script's keys by all locks. The keys may move to another node in between.
+    void widenToAll(Call call) {
+        held.holdAll();
+        call.command().findKeys(call, positions);
+        requireFoundKeys(call);
+    }
+
+    private void requireFoundKeys(Call call) {
         if (positions.count() > 0 && mayHaveMoved(call.at(positions.at(0)).slot())) {
-            requireKeys(command, call, session);
+            requireKeys(call.command(), call, call.session());
         }
     }
 

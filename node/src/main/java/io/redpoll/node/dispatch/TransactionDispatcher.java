@@ -108,7 +108,7 @@ final class TransactionDispatcher {
     }
 
     /// Runs what was queued, and replies with the array of replies; nil if a watched key was changed.
-    void run(Session session, long nowMs) {
+    void run(Session session) {
         var transaction = session.transaction();
         if (transaction == null || !transaction.isOpen()) {
             throw CommandException.EXEC_WITHOUT_MULTI;
@@ -147,7 +147,9 @@ final class TransactionDispatcher {
         running = true;
         try {
             lock(session);
-            if (transaction.isOvertaken(nowMs) || watchedKeys.hasLostWatchedKey(transaction)) {
+            dispatcher.afterLocking();
+            long nowMs = dispatcher.nowMs();
+            if (transaction.isOvertaken(nowMs) || watchedKeys.hasLostWatchedKey(transaction.watcher())) {
                 session.reply().nilArray();
             } else {
                 if (isMovable && isLong(session, transaction.bytes(), nowMs)) {

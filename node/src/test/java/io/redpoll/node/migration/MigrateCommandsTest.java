@@ -139,13 +139,11 @@ class MigrateCommandsTest {
 
     @Test
     void aHashIsNotSentAgainBecauseItsFieldsExpire() throws IOException {
-        here.ask("DEBUG SET-ACTIVE-EXPIRE 0");
         here.ask("HSET k stays v expires v");
-        here.ask("HPEXPIRE k 1 FIELDS 1 expires");
+        here.ask("HPEXPIRE k 500 FIELDS 1 expires");
         try (var observer = new RespClient(node.port())) {
             Relay.Action expire = () -> {
                 if (there.ask("EXISTS k").equals(":1")) {
-                    observer.ask("DEBUG SET-ACTIVE-EXPIRE 1");
                     Await.info(observer, "stats", "expired_subkeys:1");
                 }
             };

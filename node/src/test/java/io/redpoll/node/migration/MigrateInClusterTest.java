@@ -17,6 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Clients change keys of a slot while MIGRATE sends these to the slot's next owner.
 class MigrateInClusterTest {
@@ -134,6 +136,40 @@ class MigrateInClusterTest {
         assertTrue(other.read().startsWith("-ASK "));
         cluster.atTarget.ask("ASKING");
         assertTrue(cluster.atTarget.ask(read).contains("$2-2"));
+    }
+
+    @Test
+    void aScriptThatWaitedForAllLocksFollowsItsKey() throws IOException {
+        try (var slow = new RespClient(cluster.source.port())) {
+            cluster.atSource.ask("CONFIG SET busy-reply-threshold 600000");
+            var quick = "EVAL \"while ARGV[1] == 'long' do end return 1\" 1 {b} ";
+            slow.ask(quick + "short");
+            slow.send(quick + "long");
+            Await.until("it runs", () -> cluster.atSource.ask("FUNCTION KILL").startsWith("-BUSY"));
+            other.send("EVAL \"return redis.call('APPEND', KEYS[1], 'more')\" 1 {k}1");
+            assertTrue(other.isSilent(200));
+
+            assertEquals("+OK", cluster.atSource.ask("MIGRATE 127.0.0.1 " + cluster.target.port() + " {k}1 0 10000"));
+            assertEquals("+OK", cluster.atSource.ask("SCRIPT KILL"));
+
+            assertEquals("-ASK " + SLOT + " 127.0.0.1:" + cluster.target.port(), other.read());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4_000})
+    void aTransactionIsAbortedIfItsWatchedKeyMayBeAtTheTarget(int commands) throws IOException {
+        cluster.endMoves();
+        other.ask("WATCH {k}missing");
+        cluster.beginToMove(SLOT);
+        other.ask("MULTI");
+        for (int i = 0; i < commands; i++) {
+            other.ask("APPEND {k}1 x");
+        }
+
+        other.ask("EXEC");
+
+        assertEquals("$one", other.ask("GET {k}1"));
     }
 
     /// A script that does not declare the key does not wait for it.

@@ -82,6 +82,45 @@ class LongScriptTest {
     }
 
     @Test
+    void aScriptThatWaitedForLocksCountsExpiryTimesFromItsStart() throws Exception {
+        try (var slow = new RespClient(node.port());
+                var waiting = new RespClient(node.port());
+                var other = new RespClient(node.port())) {
+            other.ask("CONFIG SET busy-reply-threshold 600000");
+            var quick = "EVAL \"while ARGV[1] == 'long' do end return 1\" 1 k ";
+            slow.ask(quick + "short");
+            slow.send(quick + "long");
+            Await.until("it runs", () -> other.ask("FUNCTION KILL").startsWith("-BUSY"));
+            waiting.send("EVAL \"return redis.call('set', KEYS[1], 1, 'px', 100000)\" 1 lock");
+            assertTrue(waiting.isSilent(200));
+            long releasedAtMs = System.currentTimeMillis();
+
+            assertEquals("+OK", other.ask("SCRIPT KILL"));
+
+            assertEquals("+OK", waiting.read());
+            long expiresAtMs = Long.parseLong(other.ask("PEXPIRETIME lock").substring(1));
+            assertTrue(expiresAtMs >= releasedAtMs + 100_000, (expiresAtMs - releasedAtMs) + " ms were left");
+        }
+    }
+
+    @Test
+    void aScriptDoesNotRestartAfterAWriteWhoseReplyWasTooLong() throws Exception {
+        try (var script = new RespClient(node.port());
+                var other = new RespClient(node.port())) {
+            var pop = "EVAL \"if ARGV[1] == 'pop' then redis.pcall('lpop', KEYS[1], 500000) redis.call('get', 'other')"
+                    + " redis.call('set', 'ended', 1) end\" 1 list ";
+            script.ask(pop + "nothing");
+            other.ask("EVAL \"for i = 1, 120000 do redis.call('rpush', 'list', 0, 1, 2, 3, 4, 5, 6, 7, 8, 9) end\" 0");
+            other.ask("CONFIG SET client-output-buffer-limit \"normal 1mb 0 0\"");
+
+            script.send(pop + "pop");
+
+            Await.until("it has ended", () -> other.ask("EXISTS ended").equals(":1"));
+            assertEquals(":700000", other.ask("LLEN list"));
+        }
+    }
+
+    @Test
     void whatHasWrittenIsNotKilled() throws Exception {
         var text = "EVAL \"redis.call('set', KEYS[1], 1); redis.call('publish', 'news', 'written'); "
                 + "while redis.call('incr', KEYS[1]) < 3000000 do end\" 1 k";
