@@ -21,8 +21,15 @@ final class LuaPattern {
     static final byte SET = 10;
     static final byte MALFORMED = 11;
 
-    private static final int ITEM_BYTES = 22;
+    /// For each byte of the source. Two bytes can make a set, whose array is copied while it grows.
+    private static final int ITEM_BYTES = 46;
+
     private static final int SET_LONGS = 4;
+    private static final String CLASS_LETTERS = "acdlpsuwxzACDLPSUWXZ";
+
+    /// The set of each of these letters.
+    private static final long[][] CLASSES =
+            CLASS_LETTERS.chars().mapToObj(LuaPattern::setOfClass).toArray(long[][]::new);
 
     final byte[] kinds;
     /// For each item: `?`, `*`, `+` or `-`; 0 if it is not repeated.
@@ -49,7 +56,7 @@ final class LuaPattern {
         repeats = new byte[end + 1];
         values = new int[end + 1];
         isAnchored = mayBeAnchored && at(0) == '^';
-        read(isAnchored ? 1 : 0);
+        read(run, isAnchored ? 1 : 0);
     }
 
     /// An upper estimate of the pattern's memory.
@@ -85,10 +92,11 @@ final class LuaPattern {
         return index < end ? source[index] & 0xff : 0;
     }
 
-    private void read(int start) {
+    private void read(LuaRun run, int start) {
         int from = start;
         int item = 0;
         while (from < end && from >= 0) {
+            run.checkpoint();
             from = readItem(item++, from);
         }
     }
@@ -237,9 +245,7 @@ final class LuaPattern {
             if (at(index) == '%') {
                 addClass(set, at(++index));
             } else if (at(index + 1) == '-' && index + 2 < bracket) {
-                for (int c = at(index); c <= at(index + 2); c++) {
-                    add(set, c);
-                }
+                addRange(set, at(index), at(index + 2));
                 index += 2;
             } else {
                 add(set, at(index));
@@ -257,16 +263,33 @@ final class LuaPattern {
         sets[set + (c >> 6)] |= 1L << c;
     }
 
-    private void addClass(int set, int letter) {
-        for (int c = 0; c < 256; c++) {
-            if (isClass(letter) ? isOfClass(c, letter) : c == letter) {
-                add(set, c);
-            }
+    private void addRange(int set, int first, int last) {
+        for (int c = first; c <= last; c = (c | 63) + 1) {
+            sets[set + (c >> 6)] |= (-1L << c) & (-1L >>> (63 - Math.min(last, c | 63)));
         }
     }
 
+    private void addClass(int set, int letter) {
+        if (!isClass(letter)) {
+            add(set, letter);
+            return;
+        }
+        var members = CLASSES[CLASS_LETTERS.indexOf(letter)];
+        for (int i = 0; i < SET_LONGS; i++) {
+            sets[set + i] |= members[i];
+        }
+    }
+
+    private static long[] setOfClass(int letter) {
+        var members = new long[SET_LONGS];
+        for (int c = 0; c < 256; c++) {
+            members[c >> 6] |= isOfClass(c, letter) ? 1L << c : 0;
+        }
+        return members;
+    }
+
     private static boolean isClass(int letter) {
-        return "acdlpsuwxzACDLPSUWXZ".indexOf(letter) >= 0;
+        return CLASS_LETTERS.indexOf(letter) >= 0;
     }
 
     /// Whether a character belongs to a class. As in the C locale, only ASCII characters belong to any.
