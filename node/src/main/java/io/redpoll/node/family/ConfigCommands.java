@@ -26,6 +26,8 @@ public final class ConfigCommands implements Family {
     /// The cost of comparing a pattern with the names of all directives, in steps of [Call#expect(long)].
     private static final int STEPS_FOR_A_PATTERN = 100;
 
+    private static final int STEPS_FOR_A_BYTE = 25;
+
     private final Config settings;
     private final Runnable resetStatistics;
 
@@ -52,7 +54,11 @@ public final class ConfigCommands implements Family {
 
     /// Replies with a map from name to value; empty if nothing matches.
     void configGet(Call call) {
-        call.expect((long) STEPS_FOR_A_PATTERN * (call.count() - 2));
+        long steps = 0;
+        for (int i = 2; i < call.count(); i++) {
+            steps += STEPS_FOR_A_PATTERN + (long) STEPS_FOR_A_BYTE * call.at(i).length();
+        }
+        call.expect(steps);
         var found = new TreeMap<String, String>();
         for (int i = 2; i < call.count(); i++) {
             settings.matching(call.at(i), found);
