@@ -477,7 +477,8 @@ public final class Node implements AutoCloseable {
         if (metricsConfig.port() == 0) {
             return;
         }
-        var https = metricsConfig.isEncrypted() ? HttpsContext.of(TlsConfig.of(config)) : null;
+        var https =
+                metricsConfig.isEncrypted() ? HttpsContext.of(config.follow(TlsConfig::of, HttpsContext::check)) : null;
         var metrics = new MetricsPage();
         metrics.add(new InfoMetrics(this::facts));
         metrics.add(new NodeMetrics(

@@ -160,7 +160,7 @@ class MonitoringPortTest {
     void metricsCanBeEncrypted(@TempDir Path directory) throws Exception {
         var authority = new TestAuthority(directory, "authority");
         var server = authority.issue("server");
-        try (var _ = TestServers.start(
+        try (var node = TestServers.start(
                         "--metrics-port",
                         "" + port,
                         "--metrics-tls",
@@ -171,7 +171,10 @@ class MonitoringPortTest {
                         server.key().toString());
                 var secure = HttpClient.newBuilder()
                         .sslContext(authority.client(null))
-                        .build()) {
+                        .build();
+                var admin = new RespClient(node.port())) {
+            var refusal = admin.ask("CONFIG SET tls-cert-file missing.crt");
+            assertTrue(refusal.contains("metrics-tls: "), "the next start would fail: " + refusal);
             var request = HttpRequest.newBuilder(URI.create("https://localhost:" + port + "/metrics"));
             assertEquals(
                     200, secure.send(request.build(), BodyHandlers.ofString()).statusCode());
