@@ -5,6 +5,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
@@ -22,6 +23,7 @@ import io.redpoll.proto.process.MemoryCeiling;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
@@ -70,6 +72,7 @@ final class TlsHandshakes {
     private final HeapAccount heap = HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 2);
     private final AtomicInteger sessionCount = new AtomicInteger();
     private final FailedHandshakes failures = new FailedHandshakes();
+    private final Map<EventLoop, ClientHelloQueue> hellos = new ConcurrentHashMap<>();
 
     /// The connections that can be displaced, oldest first, each with the heap that it is charged.
     @GuardedBy("this")
@@ -107,7 +110,9 @@ final class TlsHandshakes {
             }
             return fits;
         });
-        channel.pipeline().addLast(limit, encryption, new Handshake());
+        var turn = hellos.computeIfAbsent(channel.eventLoop(), ClientHelloQueue::new)
+                .newHandler();
+        channel.pipeline().addLast(limit, turn, encryption, new Handshake());
     }
 
     private static boolean isNative(SslHandler encryption) {

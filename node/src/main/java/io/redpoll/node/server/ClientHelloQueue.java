@@ -1,0 +1,101 @@
+package io.redpoll.node.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.EventLoop;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Lets the clients of an event loop take turns with the first messages of new TLS connections. Answering one takes
+/// a key exchange and a signature, and anybody can send thousands at once. Owned by its event loop.
+final class ClientHelloQueue {
+    /// A turn is as long as the other work since the last one, within these bounds.
+    private static final long TURN_NS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private static final long TURN_NS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private final EventLoop loop;
+    private final Queue<Gate> waiting = new ArrayDeque<>();
+    private boolean isScheduled;
+    private long scheduledAtNs;
+
+    ClientHelloQueue(EventLoop loop) {
+        this.loop = loop;
+    }
+
+    /// A handler that sits before the one for TLS. Another one before it must limit the received bytes.
+    ChannelHandler newHandler() {
+        return new Gate();
+    }
+
+    private void schedule() {
+        if (!isScheduled && !waiting.isEmpty()) {
+            isScheduled = true;
+            scheduledAtNs = System.nanoTime();
+            loop.schedule(this::runTurn, 1, TimeUnit.NANOSECONDS); // without a delay, it would run before other clients
+        }
+    }
+
+    private void runTurn() {
+        isScheduled = false;
+        long beganNs = System.nanoTime();
+        long turnNs = Math.clamp(beganNs - scheduledAtNs, TURN_NS_MIN, TURN_NS_MAX);
+        do {
+            waiting.remove().pass();
+        } while (!waiting.isEmpty() && System.nanoTime() - beganNs < turnNs);
+        schedule();
+    }
+
+    /// Holds back what a connection receives until the server has answered. No requests can come before that.
+    private final class Gate extends ChannelDuplexHandler {
+        private @Nullable ChannelHandlerContext context;
+        private @Nullable ByteBuf held;
+        private boolean hasAnswered;
+
+        @Override
+        public void channelRead(ChannelHandlerContext from, Object message) {
+            var received = (ByteBuf) message;
+            if (held == null) {
+                context = from;
+                held = from.alloc().buffer(received.readableBytes());
+                waiting.add(this);
+                schedule();
+            }
+            held.writeBytes(received);
+            received.release();
+        }
+
+        void pass() {
+            var received = held;
+            var to = context;
+            if (received == null || to == null || !to.channel().isActive()) {
+                return;
+            }
+            held = null;
+            to.fireChannelRead(received).fireChannelReadComplete();
+            if (hasAnswered && !to.isRemoved()) {
+                to.pipeline().remove(this);
+            }
+        }
+
+        @Override
+        public void write(ChannelHandlerContext to, Object message, ChannelPromise promise) {
+            hasAnswered |= message instanceof ByteBuf bytes && bytes.isReadable();
+            to.write(message, promise);
+        }
+
+        @Override
+        public void handlerRemoved(ChannelHandlerContext from) {
+            context = null;
+            if (held != null) {
+                held.release();
+                held = null;
+            }
+        }
+    }
+}
