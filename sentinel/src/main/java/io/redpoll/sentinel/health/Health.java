@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// There are two exceptions. If the sentinel itself was delayed, that time does not count: see
 /// [SuspendAwareClock]. And if most nodes were silent at the same time, the network had failed: as soon as one of
 /// them answers again, the timeouts of the others start again, unless their machines refuse connections, which
-/// means that the processes have ended.
+/// means that the processes have ended. That happens once for each silence, so that slow nodes cannot hide a
+/// failure.
 public final class Health implements AutoCloseable {
     /// How often sentinels contact each other if there is no problem, to know which ones are running.
     public static final int ACQUAINTANCE_MS = 2_000;
@@ -224,7 +225,7 @@ public final class Health implements AutoCloseable {
         boolean isRestored = unreachable.stream().anyMatch(node -> !isCutOff(node));
         var silent = nodes.values().stream().filter(Health::isCutOff).collect(Collectors.toSet());
         if (isRestored && !silent.isEmpty()) {
-            silent.forEach(WatchedNode::forgive);
+            silent.forEach(WatchedNode::forgiveOnce);
             events.note("the network works again: most nodes had not answered, and the first ones answer now."
                     + " Restarting the timeout of the other "
                     + silent.size() + " nodes");

@@ -26,6 +26,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     private boolean isUnderWay;
     private boolean isRetryDue;
+    private boolean wasForgiven;
 
     private volatile long askedAtNs;
     private volatile long answeredAtNs;
@@ -106,6 +107,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
         misconfiguration = "";
         if (accepts.test(reply)) {
             answeredAtNs = time.nowNs();
+            wasForgiven = false;
             isSilent = false;
             isRefused = false;
             isBroken = false;
@@ -178,9 +180,16 @@ final class Heartbeat<R> implements Probe.Listener<R> {
         return refusals.isGone();
     }
 
+    /// Like [#forgive()], but at most once between two replies.
+    void forgiveOnce() {
+        if (!wasForgiven) {
+            wasForgiven = true;
+            forgive();
+        }
+    }
+
     /// Restarts the measurement from zero.
     void forgive() {
-
         long nowNs = time.nowNs();
         answeredAtNs = nowNs;
         silentSinceNs = nowNs;

@@ -185,7 +185,12 @@ final class WatchedNode implements AutoCloseable {
         return last == null ? "" : last.status().getFailoverRefusal();
     }
 
-    void forgive() {
+    void forgiveOnce() {
+        status.forgiveOnce();
+        ping.forgiveOnce();
+    }
+
+    private void forgive() {
         status.forgive();
         ping.forgive();
     }

@@ -410,6 +410,19 @@ class HealthTest {
     }
 
     @Test
+    void nodesThatComeAndGoDoNotHideASilentMaster() {
+        network.silent.addAll(List.of("n1", "n4"));
+        for (int i = 0; i < 10; i++) {
+            network.silent.add("n2");
+            pass(900);
+            network.resume("n2");
+            pass(20);
+        }
+
+        assertTrue(isDown("n1"));
+    }
+
+    @Test
     void afterAnInterruptionDeadProcessesStayDown() {
         network.unreachable.addAll(List.of("n2", "n3", "n4"));
         network.kill("n1");
