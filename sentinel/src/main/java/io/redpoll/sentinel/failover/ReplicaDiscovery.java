@@ -215,10 +215,32 @@ final class ReplicaDiscovery {
     private void meetReplica(Shard shard, NodeEntry address) throws IOException {
         // If the replica does not answer now, it stays in the master's INFO, so the next run finds it.
         var status = status(shard, address);
-        if (status.isPresent()
-                && shard.node(status.get().getNodeId()).filter(address::equals).isEmpty()) {
-            learn(shard, address.toBuilder().setId(status.get().getNodeId()).build());
+        if (status.isEmpty()
+                || shard.node(status.get().getNodeId()).filter(address::equals).isPresent()) {
+            return;
         }
+        var replica = address.toBuilder().setId(status.get().getNodeId()).build();
+        if (group.state().shards().stream().noneMatch(other -> isImpostor(replica, shard, other))) {
+            learn(shard, replica);
+        } else if (isNewWarning(shard.name() + replica.getId())) {
+            events.warn(shard.name() + ": cannot monitor replica " + address.getHost() + ":" + address.getPort()
+                    + ": its id " + replica.getId()
+                    + " is that of a master, or of another running node. If that master is gone, use SENTINEL REMOVE");
+        }
+    }
+
+    /// Whether a listed replica has the id of a master, or of a running node of another master at another address.
+    /// Nodes are watched by id, so the replica's heartbeats would count for that node.
+    private boolean isImpostor(NodeEntry replica, Shard shard, Shard other) {
+        if (other.master().getId().equals(replica.getId())) {
+            return true;
+        }
+        return !other.master().getId().equals(shard.master().getId())
+                && other.node(replica.getId())
+                        .filter(known ->
+                                !known.getHost().equals(replica.getHost()) || known.getPort() != replica.getPort())
+                        .filter(known -> !health.of(known, other).down())
+                        .isPresent();
     }
 
     private void learn(Shard shard, NodeEntry node) throws IOException {
