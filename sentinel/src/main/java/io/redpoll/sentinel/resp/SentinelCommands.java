@@ -37,6 +37,9 @@ import java.util.function.Consumer;
 /// Replies come from this sentinel's copy of the state. Changes go through the group, and the reply is sent when they
 /// are committed. So a change applies to every sentinel, unlike in Redis.
 public final class SentinelCommands implements Family {
+    /// The limit for backtracking in one name, because a pattern is compared with all names on the event loop.
+    private static final int REPEATED_BYTES_MAX = 1 << 16;
+
     private static final Consumer<RespWriter> OK = RespWriter::ok;
 
     private final ControlPlane plane;
@@ -331,7 +334,7 @@ public final class SentinelCommands implements Family {
     void reset(Call call) {
         var shards = state().shards().stream()
                 .filter(Shard::plain)
-                .filter(shard -> Glob.matches(call.at(2), call.scratch(shard.name())))
+                .filter(shard -> Glob.compare(call.at(2), call.scratch(shard.name()), false, REPEATED_BYTES_MAX) > 0)
                 .toList();
         for (var shard : shards) {
             if (shard.strictReplicas() > 0
