@@ -21,11 +21,13 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import redis.clients.jedis.util.JedisClusterCRC16;
 
@@ -37,6 +39,7 @@ final class CommandSender {
     private static final int NAME_LENGTH_MAX = 64;
     private static final int LARGE_BYTES = 1 << 20;
     private static final int PART_BYTES = 64 << 10;
+    private static final Pattern DATABASE = Pattern.compile("(?m)^db([0-9]{1,9}):");
 
     private final CommandFinder finder = new CommandFinder(table(), true);
     private final KeyPositions positions = new KeyPositions();
@@ -98,9 +101,14 @@ final class CommandSender {
         command.requests = requests;
         command.request = request;
         var name = command.at(0).begin(NAME_LENGTH_MAX).toLowerCase(Locale.ROOT);
+        if (name.equals("restore-asking") && slots.cardinality() < HashSlot.COUNT) {
+            // The deletion at the key's old master comes in another stream, and could be applied later.
+            throw new OperatorException("keys moved between the masters of the source during the import");
+        }
         switch (name) {
             case "ping", "multi", "exec" -> {} // no client reads from the target yet, so each command can run by itself
             case "xcfgset", "xidmprecord" -> {} // they concern ids that ProducerIds removes
+            case "spublish" -> {} // it has no subscribers yet
             case "replconf" -> isAcknowledgementWanted = true;
             case "select" -> database = command.count() > 1 ? database(command.at(1)) : 0;
             case "flushall", "flushdb" -> flush(name);
@@ -145,7 +153,12 @@ final class CommandSender {
         }
         requireNoOwnKeys(name);
         if (slots.cardinality() < HashSlot.COUNT) {
-            masters.forEach(this::removeKeysOfSource);
+            for (var master : masters) {
+                for (int each : name.equals("flushdb") ? List.of(database) : databasesInUse(master)) {
+                    master.select(each);
+                    removeKeysOfSource(master);
+                }
+            }
             return;
         }
         for (var master : masters) {
@@ -154,6 +167,16 @@ final class CommandSender {
             }
             master.send(words(name));
         }
+    }
+
+    private static List<Integer> databasesInUse(Pipeline master) {
+        if (!(master.ask(words("INFO", "keyspace")) instanceof byte[] info)) {
+            throw new OperatorException(master.address() + " does not list its databases");
+        }
+        return DATABASE.matcher(new String(info, StandardCharsets.US_ASCII))
+                .results()
+                .map(line -> Integer.parseInt(line.group(1)))
+                .toList();
     }
 
     /// Deletes the keys of the source master's slots, because in a cluster a master's FLUSHALL affects only its own

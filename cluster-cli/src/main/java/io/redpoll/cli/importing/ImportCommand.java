@@ -221,13 +221,15 @@ public final class ImportCommand implements Callable<Integer> {
                     copy(imports).forEach(ImportCommand::remove);
                     follow(imports);
                 }
+                requireUnchanged(sources, sourceCredentials);
                 if (isCompared) {
                     compare(sources, () -> snapshots(sources, sourceCredentials, directory), target, directory);
                 } else {
-                    say(COMPLETE);
+                    announceCutover();
                 }
             } else {
                 var files = copy(imports);
+                requireUnchanged(sources, sourceCredentials);
                 if (isCompared) {
                     compare(sources, () -> files, target, directory);
                 }
@@ -235,6 +237,13 @@ public final class ImportCommand implements Callable<Integer> {
         } finally {
             imports.forEach(SourceImport::close);
         }
+    }
+
+    private void announceCutover() {
+        say(leftOut.isEmpty() ? COMPLETE : "The last writes have arrived, but some data was not imported.");
+    }
+
+    private void requireUnchanged(Sources sources, Credentials sourceCredentials) {
         if (sources.isCluster() && !Sources.of(from, sourceCredentials).equals(sources)) {
             throw new OperatorException("slots of the source moved, or a master was replaced, during the import");
         }
@@ -261,7 +270,7 @@ public final class ImportCommand implements Callable<Integer> {
     private void compare(Sources sources, Supplier<List<Path>> files, TargetMasters target, Path directory) {
         try (var snapshots = new Snapshots(target.nodes(), credentials, directory)) {
             if (isFollowed) {
-                say(COMPLETE);
+                announceCutover();
             }
             comparison = new SnapshotComparison(
                     files.get(),

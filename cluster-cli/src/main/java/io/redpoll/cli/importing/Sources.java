@@ -26,6 +26,9 @@ record Sources(Map<NodeAddress, BitSet> masters, boolean isCluster) {
     static Sources of(SourceAddress source, Credentials credentials) {
         try (var asked = connect(source, credentials)) {
             var mode = info(asked, "server", "redis_mode");
+            if (mode == null) {
+                mode = info(asked, "server", "server_mode"); // Valkey
+            }
             return switch (mode == null ? "" : mode) {
                 case "sentinel" -> only(watched(asked, source));
                 case "cluster" -> cluster(asked, credentials);

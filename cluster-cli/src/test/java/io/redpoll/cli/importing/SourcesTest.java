@@ -7,15 +7,17 @@ import io.redpoll.cli.connection.Credentials;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SourcesTest {
     /// Both masters have some of the keys of such a slot.
-    @Test
-    void aSlotThatMovesKeyByKeyBelongsToBothMasters() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"redis_mode", "server_mode"})
+    void aSlotThatMovesKeyByKeyBelongsToBothMasters(String modeField) throws IOException {
         try (var source = new FakeNode('a');
                 var target = new FakeNode('b')) {
-            source.info = "redis_mode:cluster\n";
+            source.info = modeField + ":cluster\n";
             source.slots = List.of(route(0, 8191, source), route(8192, 16_383, target));
             source.nodesReply = source.id() + " :0@0 myself,master - 0 0 1 connected 0-8191 [7->-" + target.id() + "]";
             target.nodesReply =
