@@ -138,7 +138,7 @@ public final class Snapshot {
                 if (word == 0) {
                     return;
                 }
-                boolean whole = handOver(database, slot, word);
+                boolean whole = handOver(database, word);
                 position = whole ? Segment.end(word) : position;
                 atEnd = whole && position == 0;
             } finally {
@@ -159,7 +159,7 @@ public final class Snapshot {
     /// Passes the records of a segment that the sink does not have yet, until the sink is full. The slot is locked.
     ///
     /// @return whether the sink has the whole segment
-    private boolean handOver(int database, int slot, long word) {
+    private boolean handOver(int database, long word) {
         if (isThrough(word)) {
             return true;
         }
