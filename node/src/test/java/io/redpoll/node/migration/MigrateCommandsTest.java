@@ -113,7 +113,7 @@ class MigrateCommandsTest {
             })
     void writesWaitWhileAChangedKeyIsSentAgain(String write) throws IOException {
         here.ask("SET k old");
-        var commands = write.split(";");
+        var commands = write.split(";", -1);
         try (var writer = new RespClient(node.port())) {
             Relay.Action change = () -> {
                 var copy = there.ask("GET k");
