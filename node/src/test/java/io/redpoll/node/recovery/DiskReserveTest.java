@@ -84,9 +84,15 @@ class DiskReserveTest {
 
         /// The node notices the full disk only after it has accepted the write.
         void fill(RespClient master) throws IOException {
-            disk.room(0);
+            takeAllRoom();
             assertEquals("+OK", master.ask("SET last accepted"));
             Await.info(client, "persistence", "aof_last_write_status:err");
+        }
+
+        /// Waits for earlier records, such as that of the first epoch, so that they do not meet the full disk.
+        void takeAllRoom() {
+            Await.info(client, "persistence", "aof_buffer_length:0");
+            disk.room(0);
         }
 
         /// The content of all increments.
@@ -145,7 +151,7 @@ class DiskReserveTest {
     void aWriteBeyondTheReserveIsAcknowledgedOnlyWhenThereIsRoom() throws IOException {
         var server = new Server("");
         var writer = server.connect();
-        server.disk.room(0);
+        server.takeAllRoom();
         writer.send("SET large " + LARGE);
         Await.info(server.client, "persistence", "aof_last_write_status:err");
         assertEquals("$nil", server.client.ask("GET other"));
@@ -203,7 +209,7 @@ class DiskReserveTest {
     void switchingTheFileOffLetsWritesContinue() throws IOException {
         var server = new Server("");
         var writer = server.connect();
-        server.disk.room(0);
+        server.takeAllRoom();
         writer.send("SET large " + LARGE);
         Await.info(server.client, "persistence", "aof_last_write_status:err");
         assertEquals("+OK", server.client.ask("CONFIG SET appendonly no"));
