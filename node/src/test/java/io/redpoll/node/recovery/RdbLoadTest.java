@@ -361,7 +361,9 @@ class RdbLoadTest {
                 keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
             var cut = keyspace.cut(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
             access.begin(0, Access.BEFORE_ALL);
+            keyspace.locks().lockAll();
             access.keys().delete(Slice.of("changed"));
+            keyspace.locks().unlockAll();
             take(rdb, out); // what stands before all keys
             take(rdb, out); // the beginning of the value
             assertTrue(cut.run());
