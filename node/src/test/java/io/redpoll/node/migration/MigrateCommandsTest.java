@@ -87,6 +87,13 @@ class MigrateCommandsTest {
         return here.ask("MIGRATE 127.0.0.1 " + other.port() + " " + rest);
     }
 
+    /// Moves the key `k`, and runs an action before each reply of the other server arrives.
+    private void migrateWhile(Relay.Action action, int timeoutMs) throws IOException {
+        try (var relay = new Relay(other.port(), action)) {
+            assertEquals("+OK", here.ask("MIGRATE 127.0.0.1 " + relay.port() + " k 0 " + timeoutMs + " AUTH secret"));
+        }
+    }
+
     @Test
     void aKeyMovesWithItsTimeToLive() throws IOException {
         here.ask("SET k v PX 100000");
@@ -127,9 +134,7 @@ class MigrateCommandsTest {
                     assertTrue(writer.isSilent(50));
                 }
             };
-            try (var relay = new Relay(other.port(), change)) {
-                assertEquals("+OK", here.ask("MIGRATE 127.0.0.1 " + relay.port() + " k 0 10000 AUTH secret"));
-            }
+            migrateWhile(change, 10_000);
             writer.read();
         }
 
@@ -147,9 +152,7 @@ class MigrateCommandsTest {
                     Await.info(observer, "stats", "expired_subkeys:1");
                 }
             };
-            try (var relay = new Relay(other.port(), expire)) {
-                assertEquals("+OK", here.ask("MIGRATE 127.0.0.1 " + relay.port() + " k 0 60000 AUTH secret"));
-            }
+            migrateWhile(expire, 60_000);
         }
 
         assertTrue(there.ask("INFO commandstats").contains("cmdstat_restore:calls=1,"));
