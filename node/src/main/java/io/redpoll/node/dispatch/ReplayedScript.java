@@ -75,6 +75,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     @Override
     public void propagate(boolean does) {}
 
+    /// A replayed script is never killed, because its writes would be missing.
     @Override
     public boolean tryForbidWrites() {
         return false;
