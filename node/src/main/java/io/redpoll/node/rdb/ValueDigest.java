@@ -1,5 +1,6 @@
 package io.redpoll.node.rdb;
 
+import io.redpoll.node.store.HyperLogLogs;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.IntFunction;
@@ -8,8 +9,8 @@ import java.util.function.IntFunction;
 /// differs for different values.
 ///
 /// Unordered elements are added up; ordered elements are mixed in, so that each step depends on the previous ones. The
-/// digest includes the names and pending entries of a stream's groups, but not their times and counters, which may
-/// differ on replicas.
+/// digest includes the names and pending entries of a stream's groups. It omits what may differ on the replicas of
+/// Redis: the times and counters of groups, consumers without pending entries, and the cached count of a HyperLogLog.
 final class ValueDigest implements RdbSink {
     private long sum;
     private long group;
@@ -31,7 +32,7 @@ final class ValueDigest implements RdbSink {
 
     @Override
     public void string(Slice value) {
-        sum = mix(1, value.hash());
+        sum = mix(mix(1, value.length()), HyperLogLogs.withoutCachedCount(value).hash());
     }
 
     @Override
@@ -76,7 +77,6 @@ final class ValueDigest implements RdbSink {
     @Override
     public void consumer(Slice name, long seenMs, long activeMs) {
         consumer = mix(group, name.hash());
-        sum += consumer;
     }
 
     @Override

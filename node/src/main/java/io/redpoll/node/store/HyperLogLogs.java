@@ -32,6 +32,14 @@ public final class HyperLogLogs {
         this.config = config;
     }
 
+    /// The registers if the string is a HyperLogLog; otherwise the string itself. Needs no lock.
+    public static Slice withoutCachedCount(Slice string) {
+        int header = HyperLogLogSketch.HEADER_BYTES;
+        return HyperLogLogSketch.isOne(string.address(), string.length())
+                ? new Slice().point(string.address() + header, string.length() - header)
+                : string;
+    }
+
     /// Begins to add elements to a key, which is created if needed. The caller must call only [#add(Slice)] until it
     /// calls [#close(Slice)].
     public void open(Slice key) {
