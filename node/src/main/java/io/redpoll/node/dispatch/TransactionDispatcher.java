@@ -275,7 +275,7 @@ final class TransactionDispatcher {
         }
         long steps = 0;
         command.findKeys(queuedCall, positions);
-        for (int i = 0; i < positions.count(); i++) {
+        for (int i = 0; i < positions.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
             var key = queuedCall.at(positions.at(i));
             if (!command.has(Flag.FAST) || access.keys().type(key) == Type.STRING) {
                 steps += access.keys().extent(key);

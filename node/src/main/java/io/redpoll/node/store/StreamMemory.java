@@ -7,16 +7,27 @@ import io.redpoll.proto.bytes.Slice;
 
 /// Frees and copies the parts of a stream that are stored outside its key's record.
 final class StreamMemory {
+    /// How many groups and producers an estimate visits. A command may need one for each of its keys.
+    private static final int VISITED_MAX = 1000;
+
     private StreamMemory() {}
 
-    /// About how many blocks there are to free.
+    /// About how many blocks there are to free. With too many groups or producers to visit, it is a high guess.
     static long pieces(long root) {
         long pieces = StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : 0;
         long groups = StreamRoot.groups(root);
-        for (int i = 0; i < NamedBlocks.count(groups); i++) {
-            pieces += 1 + CountedTree.count(pending(NamedBlocks.at(groups, i)));
+        long producers = StreamRoot.producers(root);
+        long owners = (long) NamedBlocks.count(groups) + StreamProducers.count(producers);
+        if (owners > VISITED_MAX) {
+            return pieces + owners * VISITED_MAX;
         }
-        return pieces + StreamProducers.pieces(StreamRoot.producers(root));
+        for (int i = 0; i < NamedBlocks.count(groups); i++) {
+            long group = NamedBlocks.at(groups, i);
+            pieces += 1
+                    + CountedTree.count(pending(group))
+                    + NamedBlocks.count(Memory.getLong(group + StreamGroup.CONSUMERS));
+        }
+        return pieces + StreamProducers.pieces(producers);
     }
 
     /// The total size of a stream in bytes.

@@ -121,6 +121,11 @@ public final class StreamProducers {
         return new StreamId(Memory.getLong(id + ENTRY), Memory.getLong(id + ENTRY + 8));
     }
 
+    /// Number of producers in a block, which may be 0.
+    static int count(long block) {
+        return block == 0 ? 0 : NamedBlocks.count(Memory.getLong(block + LIST));
+    }
+
     /// About how many blocks there are to free.
     static long pieces(long block) {
         return block == 0 ? 0 : new StreamProducers().point(block).ids();
