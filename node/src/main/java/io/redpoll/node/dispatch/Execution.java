@@ -233,8 +233,10 @@ final class Execution implements KeyChangeListener {
     /// which is slow if the value is large.
     private void expectCopies(Call call) {
         call.command().findKeys(call, positions);
+        long steps = 0;
         for (int i = 0; i < positions.count(); i++) {
-            call.expect(access.keys().extentForSnapshot(call.at(positions.at(i))));
+            steps += access.keys().extentForSnapshot(call.at(positions.at(i)));
+            call.expect(steps);
         }
     }
 

@@ -12,6 +12,9 @@ import io.redpoll.proto.process.MemoryCeiling;
 /// Used by one thread at a time. A thread that works on a slot holds the slot's lock, unless a method says that it
 /// takes the lock itself or needs none.
 public final class Access {
+    /// The work that a read may spend on copying an expired value to a snapshot. It may have thousands of keys.
+    private static final long READ_COPY_STEPS_MAX = 100;
+
     /// A time at which no key has expired. Used for replay and on replicas, because only the master decides when keys
     /// are deleted.
     public static final long BEFORE_ALL = 0;
@@ -362,13 +365,12 @@ public final class Access {
     }
 
     /// Whether the record that was just found has expired. If so, also removes it if [#reaping(boolean)] is on. A
-    /// read leaves it to the background if a snapshot would need a long time to copy it first.
+    /// read leaves it to the background if a snapshot would have to copy more than a small value first.
     private boolean isOver(long record) {
         if (!KeyRecord.isExpired(record, nowMs)) {
             return false;
         }
-        boolean mayRemove =
-                reading ? mayReadChangeData() && table.snapshotSteps() <= Snapshot.BRIEF_STEPS_MAX : reaping;
+        boolean mayRemove = reading ? mayReadChangeData() && table.snapshotSteps() <= READ_COPY_STEPS_MAX : reaping;
         if (mayRemove && hasRoomToRemove(record)) {
             remove(record, Removal.EXPIRED);
         }

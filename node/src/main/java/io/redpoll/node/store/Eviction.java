@@ -88,7 +88,8 @@ final class Eviction {
                 if (keyBytes > KEY_BYTES_MAX && MemoryCeiling.PROCESS.isNear()) {
                     break;
                 }
-                if (evicted % EVICTED_AT_ONCE == 0 && System.nanoTime() - deadlineNs > 0) {
+                boolean mayBeLate = evicted % EVICTED_AT_ONCE == 0 || table.isSnapshotRunning(); // which copies values
+                if (mayBeLate && System.nanoTime() - deadlineNs > 0) {
                     break;
                 }
             } else {

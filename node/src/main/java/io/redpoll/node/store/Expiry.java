@@ -5,7 +5,8 @@ import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.BooleanSupplier;
 
-/// Removes expired keys and expired fields of hashes. Each call removes all keys that are due.
+/// Removes expired keys and expired fields of hashes. Each call removes the keys that are due, up to a limit for
+/// each slot.
 ///
 /// The expiry time of a key is only in its record. To find due keys quickly, there are two levels of lower bounds above
 /// the records: for each slot, in an array that fits into the second-level cache; and for each segment, in its header.
@@ -29,8 +30,12 @@ final class Expiry {
     /// The most fields that one call removes from a slot.
     private static final int FIELDS_MAX = 1000;
 
-    /// One call removes about this many bytes of keys from a slot, so that the journal can apply back-pressure.
-    private static final int KEY_BYTES_MAX = 4 << 20;
+    /// The work of removing a key, in steps of 100 ns. One call spends [Snapshot#BRIEF_STEPS_MAX] on a slot,
+    /// because event loops wait for its lock.
+    private static final int STEPS_OF_A_KEY = 10;
+
+    /// So one call removes at most 4 MB of names from a slot, and the journal can apply back-pressure.
+    private static final int NAME_BYTES_IN_A_STEP = 40;
 
     private final Keyspace keyspace;
     private final Access access;
@@ -42,7 +47,7 @@ final class Expiry {
     private long nowMs;
     private long removed;
     private long fieldsLeft;
-    private long keyBytesLeft;
+    private long stepsLeft;
     private boolean behind;
 
     Expiry(Keyspace keyspace, Access access, KeyTable table) {
@@ -91,7 +96,7 @@ final class Expiry {
 
     private void sweepLocked(Database database, int slot) {
         fieldsLeft = FIELDS_MAX;
-        keyBytesLeft = KEY_BYTES_MAX;
+        stepsLeft = Snapshot.BRIEF_STEPS_MAX;
         long earliest = Database.NEVER;
         long position = 0;
         do {
@@ -100,7 +105,7 @@ final class Expiry {
                 break;
             }
             long end = Segment.end(word);
-            if (keyBytesLeft > 0 && Segment.earliest(word) <= nowMs && !access.isListenerBehind()) {
+            if (stepsLeft > 0 && Segment.earliest(word) <= nowMs && !access.isListenerBehind()) {
                 removeDue(slot, word, position);
                 word = table.segmentAt(slot, position);
             }
@@ -129,8 +134,9 @@ final class Expiry {
                 earliest = Math.min(earliest, nowMs + NO_ROOM_RETRY_MS);
                 continue;
             }
-            if (keyBytesLeft > 0 && KeyRecord.isExpired(record, nowMs)) {
-                keyBytesLeft -= KeyRecord.keyLength(record);
+            if (stepsLeft > 0 && KeyRecord.isExpired(record, nowMs)) {
+                stepsLeft -= STEPS_OF_A_KEY + KeyRecord.keyLength(record) / NAME_BYTES_IN_A_STEP;
+                stepsLeft -= table.snapshotSteps(word, record);
                 due[count++] = entry;
                 continue;
             }
@@ -162,8 +168,10 @@ final class Expiry {
     private void removeDueFields(long record) {
         long left = record;
         if (fieldsLeft > 0
+                && stepsLeft > 0
                 && !access.isListenerBehind()
                 && FieldTimes.earliest(KeyRecord.valueAddress(record)) <= nowMs) {
+            stepsLeft -= table.snapshotSteps();
             left = fields.remove(KeyRecord.key(record, key), record, fieldsLeft);
             fieldsLeft -= fields.work();
         }

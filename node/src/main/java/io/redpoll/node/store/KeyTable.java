@@ -127,8 +127,13 @@ final class KeyTable {
 
     /// An estimate of the work of [#prepare()]; 0 if no snapshot needs the found record.
     long snapshotSteps() {
+        return snapshotSteps(segment, found);
+    }
+
+    /// Like [#snapshotSteps()], for any record of a segment.
+    long snapshotSteps(long word, long record) {
         var snapshot = keyspace.snapshot();
-        return snapshot == null || snapshot.has(segment, found) ? 0 : Snapshot.copySteps(found);
+        return snapshot == null || snapshot.has(word, record) ? 0 : Snapshot.copySteps(record);
     }
 
     /// Passes the found record to the snapshot in progress, unless the snapshot already has it. Call it before anything
