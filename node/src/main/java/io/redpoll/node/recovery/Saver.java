@@ -70,7 +70,7 @@ public final class Saver implements AutoCloseable {
         public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {}
     };
 
-    /// How often a snapshot is started again because the databases were emptied meanwhile.
+    /// How often a snapshot is started again because the databases were emptied, or too much has changed.
     private static final int ATTEMPTS_MAX = 10;
 
     private final Supplier<SnapshotConfig> config;
@@ -297,7 +297,16 @@ public final class Saver implements AutoCloseable {
         };
         try {
             for (int attempt = 0; attempt < ATTEMPTS_MAX && !cancelled; attempt++) {
-                var saved = attempt(once, givesWay);
+                Saved saved;
+                try {
+                    saved = attempt(once, givesWay);
+                } catch (SnapshotOverrunException overrun) { // one large DEL can cause it, with a healthy disk
+                    if (attempt == ATTEMPTS_MAX - 1) {
+                        throw overrun;
+                    }
+                    LOG.log(Level.WARNING, "Background saving starts again: {0}", overrun.getMessage());
+                    continue;
+                }
                 if (saved != null) {
                     return saved;
                 }

@@ -48,8 +48,7 @@ final class SnapshotFileWriter {
     ///
     /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
     ///     used then
-    /// @throws IOException if the file cannot be written, or if data was overwritten faster than it could be
-    ///     written
+    /// @throws IOException if the file cannot be written, or a [SnapshotOverrunException]
     boolean run() throws IOException {
         boolean whole;
         try {
@@ -61,7 +60,7 @@ final class SnapshotFileWriter {
             waiting.accept(0);
         }
         if (content.isOverrun()) {
-            throw new IOException("keys change faster than the disk can save their former values");
+            throw new SnapshotOverrunException();
         }
         if (whole) {
             passAll();
@@ -74,6 +73,7 @@ final class SnapshotFileWriter {
     private void passSome() {
         if (content.isOverrun()) {
             cut.cancel();
+            return;
         }
         if (content.size() <= PIECE_BYTES) {
             return;
@@ -81,7 +81,7 @@ final class SnapshotFileWriter {
         try {
             do {
                 pass();
-            } while (content.size() > PIECE_BYTES);
+            } while (content.size() > PIECE_BYTES && !content.isOverrun());
             waiting.accept(content.size());
             if (givesWay) {
                 LockSupport.parkNanos(PAUSE_NS);
