@@ -353,16 +353,20 @@ public final class Call implements Arguments {
         return nowMs() == Access.BEFORE_ALL ? data().clockMs() : nowMs();
     }
 
-    /// Whether the command may block its session. In a transaction or a script it may not, and replies at once as if it
-    /// had timed out. The same applies on a worker thread: a blocking command moves there only if its keys had many
-    /// elements a moment ago.
+    /// Whether the command may block its session. In a transaction, in a script or on a worker thread it may not.
     public boolean mayWait() {
-        return !session.isQueueing() && !session.isOfScript() && !session.isOffloaded() && !isFromServer();
+        return mayAwaitKeys() && !session.isOffloaded();
+    }
+
+    /// Whether the command may wait for keys, which is also possible on a worker thread. If not, it replies at once
+    /// as if it had timed out.
+    public boolean mayAwaitKeys() {
+        return !session.isQueueing() && !session.isOfScript() && !isFromServer();
     }
 
     /// Blocks the session until one of the awaited keys has a value; replies with nil if the command may not wait.
     public void awaitOrNil(AwaitedKeys awaited) {
-        if (mayWait()) {
+        if (mayAwaitKeys()) {
             control.await(this, awaited);
         } else {
             reply().nilArray();

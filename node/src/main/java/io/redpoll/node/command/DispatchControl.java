@@ -19,8 +19,8 @@ public interface DispatchControl {
 
     /// Blocks the call's session until one of its keys has elements. The call ends without a reply, which follows
     /// when a retry succeeds, at the timeout, or when the wait is ended. Clients that wait for one key are served
-    /// in the order in which they came. Call it only if [Call#mayWait()], with the locks of the keys held, after
-    /// nothing was found in them.
+    /// in the order in which they came. Call it only if [Call#mayAwaitKeys()], with the locks of the keys held,
+    /// after nothing was found in them.
     void await(Call call, AwaitedKeys awaited);
 
     /// Runs the body of a script atomically: all its changes are one record of the journal. The caller holds the slot

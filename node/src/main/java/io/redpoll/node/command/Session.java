@@ -728,6 +728,11 @@ public final class Session {
         isWaitMuted = replies == Replies.OFF || replies == Replies.SKIP;
     }
 
+    /// Lets the command that waits go on to wait for something else. On the session's event loop only.
+    public void awaitNext(Waiting reason) {
+        waiting = reason;
+    }
+
     /// Whether CLIENT REPLY suppresses the reply of the command that waits. On the session's event loop only.
     public boolean isWaitMuted() {
         return isWaitMuted;

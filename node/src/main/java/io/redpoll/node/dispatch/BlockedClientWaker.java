@@ -8,6 +8,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.DispatchControl;
+import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.User;
 import io.redpoll.node.journal.Frame;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// Each client is served under the lock of the key's slot, which has been held since the change. If a command needs
 /// another slot as well (BLMOVE to another list, with cluster mode off), the thread releases its locks and takes all
 /// the needed locks in order. If a slow command holds one of them, the clients of that key are served when the slow
-/// command ends. The command that changed the key never waits for blocked clients and never fails because of them.
+/// command ends. If serving a client is slow itself, a worker thread serves it and those behind it. The command
+/// that changed the key never waits for blocked clients and never fails because of them.
 final class BlockedClientWaker {
     /// Above this size of the replies on their way to event loops, another one needs room among the clients'
     /// buffers.
@@ -45,7 +47,11 @@ final class BlockedClientWaker {
     /// Each nanosecond of other work allows this many for further replies.
     private static final int STREAM_REPLY_NS_PER_NS = 10;
 
+    /// More than for other commands, because a client that is served later may lose its element to a third one.
+    private static final long STEPS_ON_LOOP_MAX = 10 * Call.STEPS_ON_LOOP_MAX;
+
     private final KeyWaits waits;
+    private final Workers workers;
     private final LongCommands longCommands;
     private final ServingState state;
     private final KeysInTransit inTransit;
@@ -63,6 +69,9 @@ final class BlockedClientWaker {
     private final RespWriter keyBytes = new RespWriter(ByteBufAllocator.DEFAULT);
     private final Slice key = new Slice();
     private boolean found;
+
+    /// Whether the command of a blocked client is running.
+    private boolean isServing;
 
     /// The time that recent replies from streams took.
     private long streamReplyNs;
@@ -83,6 +92,7 @@ final class BlockedClientWaker {
             Execution execution,
             ReadyKeys ready) {
         this.waits = shared.keyWaits();
+        this.workers = shared.workers();
         this.longCommands = shared.longCommands();
         this.state = shared.state();
         this.inTransit = shared.keysInTransit();
@@ -167,19 +177,33 @@ final class BlockedClientWaker {
         if (slots.isMovedAway(key.slot()) && !slots.isArriving(key.slot())) {
             return false; // the key is an old copy, and its clients are about to be redirected
         }
-        if (type == wait.awaited().type()) {
-            serve(wait, nowMs);
-        } else if (fails) {
-            var redirect = redirect(wait);
-            if (redirect == null) {
-                serve(wait, nowMs);
-            } else {
-                fail(wait, redirect);
+        if (type != wait.awaited().type()) {
+            if (!fails) {
+                return type != Type.NONE || waits.failsOnDeletion(queue);
             }
-        } else {
-            return type != Type.NONE || waits.failsOnDeletion(queue);
+            var redirect = redirect(wait);
+            if (redirect != null) {
+                fail(wait, redirect);
+                return true;
+            }
         }
-        return true;
+        try {
+            serve(wait, nowMs);
+            return true;
+        } catch (OffloadException tooSlow) {
+            workers.serve(queue);
+            return false;
+        }
+    }
+
+    /// See [DispatchControl#stepsOnLoopMax()].
+    long stepsOnLoopMax() {
+        return isServing ? STEPS_ON_LOOP_MAX : Call.STEPS_ON_LOOP_MAX;
+    }
+
+    /// Whether a blocked client's command is running on an event loop, and can start again on a worker thread.
+    boolean mayMove() {
+        return isServing && !held.isPatient() && access.changes() == 0;
     }
 
     private int type(int db, long nowMs) {
@@ -239,6 +263,7 @@ final class BlockedClientWaker {
             long beganNs = System.nanoTime();
             try {
                 found = false;
+                isServing = true;
                 execution.run(call, waiting -> retry(wait, waiting), slot(wait), 0, 0, nowMs);
                 if (found) {
                     timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
@@ -249,6 +274,7 @@ final class BlockedClientWaker {
             } catch (CommandException e) {
                 fail(wait, e);
             } finally {
+                isServing = false;
                 if (wait.awaited().type() == Type.STREAM && wait.request() == null) {
                     streamReplyNs += System.nanoTime() - beganNs;
                 }

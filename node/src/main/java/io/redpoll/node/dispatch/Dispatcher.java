@@ -87,6 +87,10 @@ public final class Dispatcher implements Runner {
     private final MemoryBackPressure memory;
 
     private @Nullable Call current;
+
+    /// Null except on a worker thread, while it runs a client's command.
+    private @Nullable CommandOrigin origin;
+
     private boolean executing;
 
     /// Whether there was enough memory for the current command's writes, as far as can be known before it runs.
@@ -158,6 +162,19 @@ public final class Dispatcher implements Runner {
 
     LoopHandoff handoff() {
         return handoff;
+    }
+
+    BlockedClientWaker waker() {
+        return blocked;
+    }
+
+    @Nullable
+    CommandOrigin origin() {
+        return origin;
+    }
+
+    void origin(@Nullable CommandOrigin next) {
+        origin = next;
     }
 
     Router router() {
@@ -307,7 +324,7 @@ public final class Dispatcher implements Runner {
         } catch (OffloadException e) {
             reply.truncate(mark);
             held.release();
-            shared.workers().take(call);
+            shared.workers().take(call, this);
             isMoved = true;
         }
         if (session.isOffloaded()) {

@@ -6,6 +6,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Counters;
@@ -163,6 +164,14 @@ final class DispatcherServices implements DispatchControl {
     @Override
     public void handOffLoop() {
         dispatcher.handoff().begin();
+        if (!dispatcher.handoff().isActive() && dispatcher.waker().mayMove()) {
+            throw OffloadException.INSTANCE;
+        }
+    }
+
+    @Override
+    public long stepsOnLoopMax() {
+        return dispatcher.waker().stepsOnLoopMax();
     }
 
     @Override
@@ -196,8 +205,14 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void await(Call call, AwaitedKeys awaited) {
-        var wait = new KeyWait(waits, dispatcher, allCounters, call, awaited, otherSlots(call, awaited));
-        wait.begin(call);
+        var origin = dispatcher.origin();
+        var home = origin == null ? dispatcher : origin.dispatcher();
+        var wait = new KeyWait(waits, home, allCounters, call, awaited, otherSlots(call, awaited));
+        if (origin == null) {
+            wait.begin(call);
+        } else {
+            wait.beginOnWorker(call, origin);
+        }
         if (state.isClusterEnabled()) {
             // The cluster map may have changed since the route was checked, and other clients may have been redirected
             // before this one began to wait.

@@ -67,15 +67,15 @@ final class KeyWait implements Waiting {
     KeyWait(KeyWaits waits, Dispatcher home, Counters counters, Call call, AwaitedKeys awaited, int[] otherSlots) {
         this.heapBytes = KeyWaits.heapBytes(call, awaited);
         call.memory().reserve(call.command().isWrite ? 0 : call.bytesFrom(0)); // a write has done that already
-        call.session().hold(heapBytes); // before anything changes, because both may throw
+        this.session = call.session().ofClient();
+        session.hold(heapBytes); // before anything changes, because both may throw
         this.waits = waits;
         this.home = home;
         this.counters = counters;
-        this.session = call.session();
         this.command = call.command();
         this.awaited = awaited;
-        this.db = session.db();
-        this.protocol = session.reply().protocol();
+        this.db = call.session().db();
+        this.protocol = call.reply().protocol();
         this.slot = call.at(awaited.firstKey()).slot();
         this.otherSlots = otherSlots;
         var copy = copy(call);
@@ -96,6 +96,22 @@ final class KeyWait implements Waiting {
     void begin(Call call) {
         session.await(this);
         waits.join(this, call);
+        startTimers();
+    }
+
+    /// Like [#begin(Call)], on a worker thread. The event loop learns of the wait before any thread can end it.
+    synchronized void beginOnWorker(Call call, CommandOrigin origin) {
+        session.connection().execute(() -> {
+            if (origin.continueWith(this)) {
+                startTimers();
+            } else {
+                cancel();
+            }
+        });
+        waits.join(this, call);
+    }
+
+    private void startTimers() {
         if (awaited.timeoutMs() > 0) {
             timeout = session.connection().schedule(() -> unblock(null), awaited.timeoutMs());
         }

@@ -35,6 +35,9 @@ final class KeyWaits {
         /// then.
         volatile byte[] key;
 
+        /// Whether the clients are to be [served by a worker][Workers#serve].
+        volatile boolean isSlow;
+
         private final int slot;
         private @Nullable Entry first;
         private @Nullable Entry last;

@@ -80,7 +80,7 @@ public final class OffloadedSession {
     ///
     /// @param request the request in RESP; the caller keeps ownership
     /// @throws CommandException if the heap has no room for this many arguments; the command has not run then
-    public Reply run(Client client, ByteBuf request, int arguments) {
+    Reply run(Client client, CommandOrigin origin, ByteBuf request, int arguments) {
         if (!requests.tryClearFor(1, arguments)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
@@ -94,10 +94,12 @@ public final class OffloadedSession {
         session.noTouch(client.isNoTouch());
         session.reply().protocol(client.protocol());
         session.writtenPosition(0);
+        dispatcher.origin(origin);
         while (dispatcher.run(session, requests) == 0) {
             LockSupport.parkNanos(RETRY_NS); // held back: a hand-over or a pause
             session.wake();
         }
+        dispatcher.origin(null);
         requests.shrink();
         dispatcher.forgetKeys();
         dispatcher.releaseCachedBlocks();
@@ -107,6 +109,12 @@ public final class OffloadedSession {
                 session.takeDataSeen(),
                 session.db(),
                 session.isReadonly());
+    }
+
+    /// Serves the clients that are blocked on a key.
+    void serve(KeyWaits.Queue queue) {
+        dispatcher.retry(queue, null);
+        dispatcher.releaseCachedBlocks();
     }
 
     private void parse(ByteBuf request) {

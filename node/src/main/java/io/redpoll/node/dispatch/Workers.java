@@ -11,10 +11,12 @@ import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
@@ -50,24 +52,57 @@ final class Workers implements AutoCloseable {
             waiting,
             Thread.ofPlatform().name("worker-", 0).daemon().factory());
 
+    /// Serves blocked clients whose commands are slow. They do not queue behind other commands.
+    private final ExecutorService waker = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("waker").daemon().factory());
+
+    private final AtomicBoolean isWakerScheduled = new AtomicBoolean();
+    private final KeyWaits waits;
+
     Workers(DispatchContext dispatch, LongCommands longCommands) {
+        this.waits = dispatch.keyWaits();
         this.longCommands = longCommands;
         this.standIns = ThreadLocal.withInitial(() -> new OffloadedSession(dispatch));
         longCommands.whenOverdue(this::refuseWaiting);
     }
 
     /// Moves the call to a worker thread. Its session waits until the reply is ready.
-    void take(Call call) {
+    ///
+    /// @param from the dispatcher of the session's event loop
+    void take(Call call, Dispatcher from) {
         var session = call.session();
         var client = OffloadedSession.Client.of(session);
         int arguments = call.count();
         var request = call.takeRequest();
         var control = call.control();
         Runnable atEnd = session.isQueueing() ? () -> control.discard(session) : () -> {};
-        var turn = new Turn(session, request.capacity(), atEnd);
+        var turn = new Turn(session, from, request.capacity(), atEnd);
         session.await(turn);
         threads.execute(new Task(call.command(), client, request, arguments, turn));
         refuseWaiting();
+    }
+
+    /// Serves the clients of a key soon, because that would take too long on an event loop.
+    void serve(KeyWaits.Queue queue) {
+        queue.isSlow = true;
+        if (!isWakerScheduled.getAndSet(true)) {
+            waker.execute(this::serveSlowQueues);
+        }
+    }
+
+    private void serveSlowQueues() {
+        isWakerScheduled.set(false);
+        for (var queue : waits.queues(-1)) {
+            if (queue.isSlow) {
+                queue.isSlow = false;
+                var stay = longCommands.begin(false);
+                try {
+                    standIns.get().serve(queue);
+                } finally {
+                    stay.end();
+                }
+            }
+        }
     }
 
     /// Replies BUSY to the queued commands if all worker threads are occupied by scripts that take too long.
@@ -120,7 +155,7 @@ final class Workers implements AutoCloseable {
             try {
                 var offloaded = standIns.get();
                 turn.offloaded = offloaded;
-                reply = offloaded.run(client, request, arguments);
+                reply = offloaded.run(client, turn, request, arguments);
             } catch (CommandException refused) {
                 turn.failure = refused;
             } catch (RuntimeException | AssertionError e) {
@@ -179,8 +214,9 @@ final class Workers implements AutoCloseable {
     }
 
     /// A session's wait for its command to finish on a worker thread. Used on the session's event loop.
-    private final class Turn implements Waiting {
+    private final class Turn implements Waiting, CommandOrigin {
         private final Session session;
+        private final Dispatcher dispatcher;
         private final int requestBytes;
         private final Runnable atEnd;
 
@@ -192,9 +228,13 @@ final class Workers implements AutoCloseable {
 
         private volatile boolean isCancelled;
 
+        /// Whether the command has begun to wait for keys. That wait sends the reply.
+        private boolean isBlocked;
+
         /// @param atEnd completes the command before its session continues
-        Turn(Session session, int requestBytes, Runnable atEnd) {
+        Turn(Session session, Dispatcher dispatcher, int requestBytes, Runnable atEnd) {
             this.session = session;
+            this.dispatcher = dispatcher;
             this.requestBytes = requestBytes;
             this.atEnd = atEnd;
         }
@@ -211,8 +251,25 @@ final class Workers implements AutoCloseable {
             limitAbandoned();
         }
 
+        @Override
+        public Dispatcher dispatcher() {
+            return dispatcher;
+        }
+
+        @Override
+        public boolean continueWith(KeyWait wait) {
+            isBlocked = !isCancelled;
+            if (isBlocked) {
+                session.awaitNext(wait);
+            }
+            return isBlocked;
+        }
+
         void end(OffloadedSession.@Nullable Reply reply) {
-            if (isCancelled) {
+            if (isBlocked && reply != null && reply.position() > session.writtenPosition()) {
+                session.writtenPosition(reply.position()); // XREADGROUP has created its consumer
+            }
+            if (isCancelled || isBlocked) {
                 release(reply);
                 return;
             }
@@ -242,6 +299,8 @@ final class Workers implements AutoCloseable {
     @Override
     public void close() {
         threads.shutdownNow();
+        waker.shutdownNow();
         threads.close();
+        waker.close();
     }
 }

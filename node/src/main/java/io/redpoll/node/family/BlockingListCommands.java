@@ -116,7 +116,7 @@ public final class BlockingListCommands implements Family {
         if (move.on(call, call.at(1))) {
             return;
         }
-        if (call.mayWait()) {
+        if (call.mayAwaitKeys()) {
             call.control().await(call, new AwaitedKeys(1, 1, Type.LIST, timeoutMs, move));
         } else {
             // As in Redis, this is a plain nil, unlike the nil array after a timeout (t_list.c, blmoveGenericCommand).

@@ -88,7 +88,7 @@ public final class StreamReadCommands implements Family {
 
     private static void readOrWait(Call call, Reading reading) {
         if (reading.isGroup) {
-            reading.expect(call);
+            reading.expect(call, null);
             reading.reserve(call);
         }
         var reply = call.reply();
@@ -101,7 +101,7 @@ public final class StreamReadCommands implements Family {
         }
         if (found > 0) {
             end(call, mark, found);
-        } else if (reading.timeoutMs != NO_BLOCK && call.mayWait()) {
+        } else if (reading.timeoutMs != NO_BLOCK && call.mayAwaitKeys()) {
             call.completeRecord(); // it may have created consumers, and the wait can be refused
             call.control()
                     .await(
@@ -130,10 +130,6 @@ public final class StreamReadCommands implements Family {
 
     /// The arguments of a call.
     private static final class Reading {
-        /// A call that may block stays on its event loop for up to 100 ms of lookups, because a worker cannot
-        /// block.
-        private static final long BLOCKING_STEPS_MAX = 1_000_000;
-
         private final boolean isGroup;
         private int firstKey;
         private int streams;
@@ -168,7 +164,7 @@ public final class StreamReadCommands implements Family {
             for (int i = 0; i < streams; i++) {
                 after[i] = after(call, i);
                 steps += lookupSteps(call, after[i]);
-                call.expect(timeoutMs == NO_BLOCK || steps > BLOCKING_STEPS_MAX ? steps : 0);
+                call.expect(steps);
             }
         }
 
@@ -296,7 +292,9 @@ public final class StreamReadCommands implements Family {
 
         /// Reports the estimated work of XREADGROUP before any stream is changed, so that a slow call can still move to
         /// a worker thread.
-        void expect(Call call) {
+        ///
+        /// @param only the one stream that will be read; null for all
+        void expect(Call call, @Nullable Slice only) {
             if (count > 0 && count <= ENTRIES_COUNTED / streams && !isClaim()) {
                 return;
             }
@@ -304,11 +302,14 @@ public final class StreamReadCommands implements Family {
             long entries = 0;
             long searched = 0;
             for (int i = 0; i < streams; i++) {
+                var key = call.at(firstKey + i);
+                if (only != null && !key.sameAs(only)) {
+                    continue;
+                }
                 var stream = call.streams();
-                var group =
-                        stream.open(call.at(firstKey + i)) ? stream.content().group(call.at(groupAt)) : null;
-                if (group != null && isClaim() && timeoutMs == NO_BLOCK) {
-                    call.expect(group.pendingCount() / PENDING_IN_A_STEP); // a call that may wait cannot move for that
+                var group = stream.open(key) ? stream.content().group(call.at(groupAt)) : null;
+                if (group != null && isClaim()) {
+                    call.expect(group.pendingCount() / PENDING_IN_A_STEP);
                 }
                 if (group != null && after[i] == null && isClaim() && IdleEntries.isAny(stream, group, minIdleMs)) {
                     searched += group.pendingCount();
@@ -331,6 +332,7 @@ public final class StreamReadCommands implements Family {
         /// Tries again after a key was changed. The call may name that key several times, with different ids.
         boolean retry(Call call, Slice key) {
             if (isGroup) {
+                expect(call, key);
                 reserve(call);
             }
             int mark = call.reply().size();

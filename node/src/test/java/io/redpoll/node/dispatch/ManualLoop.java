@@ -8,15 +8,16 @@ import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
+import io.redpoll.testing.Await;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 
 /// An event loop that a test runs step by step, and clients on it: no sockets, no threads, no waiting.
 final class ManualLoop {
-    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     Client client(DispatchContext dispatch) {
         return new Client(dispatch.dispatcher());
@@ -39,6 +40,7 @@ final class ManualLoop {
         final Session session = new Session(1, this, reply, 0);
         private boolean mayHandOff;
         private boolean hasHandedOff;
+        private boolean mayUseWorkers;
 
         private Client(Dispatcher dispatcher) {
             super("here");
@@ -64,6 +66,25 @@ final class ManualLoop {
             var text = bytes.toString(StandardCharsets.UTF_8);
             bytes.release();
             return text.strip();
+        }
+
+        /// Runs the loop until a worker thread's reply has arrived.
+        String awaitReply() {
+            Await.until("a reply", () -> {
+                turn();
+                return !session.isWaiting();
+            });
+            return heard();
+        }
+
+        /// Lets its slow commands move to worker threads.
+        void allowWorkers() {
+            mayUseWorkers = true;
+        }
+
+        @Override
+        public boolean sharesThread() {
+            return mayUseWorkers;
         }
 
         /// Lets its commands hand off the loop. No other thread runs it meanwhile.

@@ -12,6 +12,7 @@ import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.ListCommands;
 import io.redpoll.node.family.StreamCommands;
 import io.redpoll.node.family.StreamGroupCommands;
@@ -26,11 +27,14 @@ import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespCommands;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,11 +58,14 @@ class UnderestimatedWorkTest {
     /// wait.
     private final List<Boolean> wasKnown = new ArrayList<>();
 
+    private final Set<Thread> copyingThreads = ConcurrentHashMap.newKeySet();
+
     @BeforeEach
     void declareCommands() {
         dispatch.commands(CommandTable.of(
                 new StringCommands(() -> 512 << 20),
                 new ListCommands(),
+                new BlockingListCommands(),
                 new StreamCommands(),
                 new StreamReadCommands(),
                 new StreamGroupCommands(),
@@ -69,6 +76,7 @@ class UnderestimatedWorkTest {
 
     @AfterEach
     void close() {
+        dispatch.workers().close();
         keyspace.close();
     }
 
@@ -149,6 +157,74 @@ class UnderestimatedWorkTest {
         assertTrue(snapshot.run());
     }
 
+    @Test
+    void copiesOfSeveralValuesForASnapshotAddUp() {
+        var client = loop.client(dispatch);
+        List.of("a", "b", "c").forEach(key -> client.ask("RPUSH " + key + " x".repeat(5_000)));
+        var snapshot = beginSnapshot();
+        client.allowWorkers();
+
+        assertEquals("", client.ask("MSET a 1 b 1 c 1"));
+        assertEquals("+OK", client.awaitReply());
+        assertTrue(snapshot.run());
+    }
+
+    @Test
+    void blockingCommandWaitsAfterItHasMovedToAWorker() {
+        var producer = loop.client(dispatch);
+        producer.ask("RPUSH done" + " x".repeat(20_000));
+        var snapshot = beginSnapshot();
+        var consumer = loop.client(dispatch);
+        consumer.allowWorkers();
+
+        consumer.ask("BLMOVE jobs done LEFT LEFT 0");
+        Await.until("the worker has finished", () -> {
+            loop.turn();
+            return !consumer.session.isWaiting() || consumer.session.waiting() instanceof KeyWait;
+        });
+        assertEquals("", consumer.heard());
+        Await.until("its locks are free", () -> !dispatch.longCommands().any());
+
+        producer.ask("RPUSH jobs job");
+        assertEquals("$3\r\njob", consumer.awaitReply());
+        assertTrue(snapshot.run());
+    }
+
+    @Test
+    void blockedClientThatCopiesALargeValueIsServedByAWorker() {
+        var producer = loop.client(dispatch);
+        for (int i = 0; i < 10; i++) {
+            producer.ask("RPUSH done" + " x".repeat(20_000));
+        }
+        var first = loop.client(dispatch);
+        var second = loop.client(dispatch);
+        first.ask("BLMOVE jobs done LEFT LEFT 0");
+        second.ask("BLMOVE jobs other LEFT LEFT 0");
+        var snapshot = beginSnapshot();
+
+        assertEquals(":2", producer.ask("RPUSH jobs a b"));
+
+        assertEquals("$1\r\na", first.awaitReply());
+        assertEquals("$1\r\nb", second.awaitReply());
+        assertFalse(copyingThreads.contains(Thread.currentThread()));
+        assertTrue(snapshot.run());
+    }
+
+    @Test
+    void expiryReleasesASlotBetweenTheCopiesForASnapshot() {
+        for (int i = 0; i < 10; i++) {
+            apply("SET {t}" + i + " v PXAT 1", "SETRANGE {t}" + i + " 8000000 x");
+        }
+        var snapshot = beginSnapshot();
+        var access = keyspace.access();
+
+        keyspace.expireCycle(access, Clock.SYSTEM.nowMs(), () -> true);
+
+        assertTrue(wasKnown.size() < 5, wasKnown.size() + " values were copied");
+        assertTrue(keyspace.isBehind(access));
+        assertTrue(snapshot.run());
+    }
+
     private void apply(String... commands) {
         try (var applier = new Applier(dispatch, keyspace)) {
             var record = Slice.of(new String(RespCommands.encode(commands), StandardCharsets.US_ASCII));
@@ -169,6 +245,7 @@ class UnderestimatedWorkTest {
             }
 
             private void note(Slice key) {
+                copyingThreads.add(Thread.currentThread());
                 wasKnown.add(keyspace.locks().isHeldForLong(key.slot())
                         && dispatch.longCommands().any());
             }

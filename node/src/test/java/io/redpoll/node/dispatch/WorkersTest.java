@@ -8,8 +8,10 @@ import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -132,15 +134,20 @@ class WorkersTest {
 
     /// BLMPOP moves to a worker thread to remove many elements. If several clients do so at once, only one gets them.
     @Test
-    void whoFindsNothingLeftIsToldSo() throws IOException {
-        try (var other = new RespClient(node.port())) {
+    void clientThatFindsNothingLeftBlocks() throws IOException {
+        try (var other = new RespClient(node.port());
+                var producer = new RespClient(node.port())) {
             for (int i = 0; i < 5; i++) {
                 peer.ask("COPY list queue");
-                peer.send("BLMPOP 1 1 queue LEFT COUNT 1000000");
-                other.send("BLMPOP 1 1 queue LEFT COUNT 1000000");
-                var replies = List.of(peer.read(), other.read());
-                assertTrue(replies.contains("$nil"), "one is told that there is nothing");
-                assertTrue(replies.contains("[$queue, " + all() + "]"), "the other gets everything");
+                peer.send("BLMPOP 0 1 queue LEFT COUNT 1000000");
+                other.send("BLMPOP 0 1 queue LEFT COUNT 1000000");
+                Await.until(
+                        "one has all elements",
+                        () -> producer.ask("EXISTS queue").equals(":0"));
+                producer.ask("RPUSH queue later");
+
+                var replies = new HashSet<>(List.of(peer.read(), other.read()));
+                assertEquals(Set.of("[$queue, " + all() + "]", "[$queue, [$later]]"), replies);
             }
         }
     }

@@ -1,0 +1,11 @@
+package io.redpoll.node.dispatch;
+
+/// The event loop from which a command has moved to a worker thread.
+interface CommandOrigin {
+    Dispatcher dispatcher();
+
+    /// Called on the event loop if the command has found nothing, and blocks.
+    ///
+    /// @return false if the client has left
+    boolean continueWith(KeyWait wait);
+}
