@@ -10,7 +10,6 @@ import io.redpoll.node.command.PartialCopy;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.Reader;
-import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
@@ -21,7 +20,6 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -118,7 +116,7 @@ final class SlotChanges implements AutoCloseable {
 
     /// The keys that must be copied again, ordered by slot. Valid after [#read] has returned false.
     List<byte[]> staleKeys() {
-        return stale.stream().sorted(Comparator.comparingInt(HashSlot::of)).toList();
+        return List.copyOf(stale);
     }
 
     boolean hasManyStaleKeys() {

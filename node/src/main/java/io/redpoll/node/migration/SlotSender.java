@@ -21,16 +21,24 @@ import io.redpoll.proto.rpc.SlotTransfer;
 import io.redpoll.proto.rpc.SlotsReceived;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// One transfer of slots to the [SlotReceiver] of another master. Used by one thread.
 final class SlotSender implements AutoCloseable {
+    /// How many elements are measured to estimate the size of a value.
+    private static final int SIZE_SAMPLES = 16;
+
     private static final int MESSAGE_BYTES_MAX = 1 << 20;
     private static final int FEW_BYTES_MAX = 64 << 10;
 
@@ -121,24 +129,48 @@ final class SlotSender implements AutoCloseable {
         }
     }
 
-    /// Copies keys, which replaces earlier copies. Those of one slot are copied at the same moment if they fit into the
-    /// buffer, so that a command on several of them does not make them stale again.
+    /// Copies keys, which replaces earlier copies.
     private void sendEach(List<byte[]> names, RateLimit withLimit) throws IOException, InterruptedException {
-        for (int next = 0; next < names.size(); ) {
-            int slot = HashSlot.of(names.get(next));
-            var stay = hold(slot);
-            try {
-                do {
-                    var name = names.get(next++);
-                    pieces.unlink(name);
-                    access.keys().show(keyBytes.of(name), pieces);
-                    changes.copied(name);
-                } while (next < names.size() && !pieces.isFull() && HashSlot.of(names.get(next)) == slot);
-            } finally {
-                release(slot, stay);
-            }
-            passIfFull(withLimit);
+        var bySlot = names.stream().collect(Collectors.groupingBy(HashSlot::of, TreeMap::new, Collectors.toList()));
+        for (var ofSlot : bySlot.entrySet()) {
+            int slot = ofSlot.getKey();
+            Queue<SizedKey> keys = null;
+            do {
+                var stay = hold(slot);
+                try {
+                    keys = keys == null ? largestFirst(ofSlot.getValue()) : keys;
+                    copySome(keys);
+                } finally {
+                    release(slot, stay);
+                }
+                passIfFull(withLimit);
+            } while (!keys.isEmpty());
         }
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record SizedKey(byte[] name, long bytes) {}
+
+    private Queue<SizedKey> largestFirst(List<byte[]> names) {
+        return names.stream()
+                .map(name -> new SizedKey(name, access.keys().bytes(keyBytes.of(name), SIZE_SAMPLES)))
+                .sorted(Comparator.comparingLong(SizedKey::bytes).reversed())
+                .collect(Collectors.toCollection(ArrayDeque::new));
+    }
+
+    /// Copies keys of a locked slot at the same moment, so that a command on several of them does not make them
+    /// stale again. A value that fills the buffer may take twice its size of other keys with it.
+    private void copySome(Queue<SizedKey> keys) {
+        long bytesLeft = 3 * keys.element().bytes();
+        SizedKey next;
+        do {
+            var key = keys.remove();
+            pieces.unlink(key.name());
+            access.keys().show(keyBytes.of(key.name()), pieces);
+            changes.copied(key.name());
+            bytesLeft -= key.bytes();
+            next = keys.peek();
+        } while (next != null && (!pieces.isFull() || (next.bytes() < bytesLeft && pieces.hasRoom(next.bytes()))));
     }
 
     /// Copies a large value, and unlocks its slot between the parts. If the copy breaks, the key stays stale.
@@ -167,7 +199,7 @@ final class SlotSender implements AutoCloseable {
     /// slot serve other clients meanwhile.
     private LongCommands.Running hold(int slot) {
         var stay = dispatch.longCommands().begin(false);
-        dispatch.keyspace().locks().lock(slot);
+        dispatch.keyspace().locks().forLongCommands().lock(slot);
         access.begin(SlotReceiver.DATABASE, Access.BEFORE_ALL);
         return stay;
     }
