@@ -10,14 +10,21 @@ import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.node.consensus.ShardRole;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Refusal;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a follower may replicate from this node, and creates its [GrpcReplica].
 final class FeedAdmission {
+    private static final int REFUSED_MAX = 16;
+    private static final int HOST_LENGTH_MAX = 255;
+
+    private final SequencedSet<NodeEntry> refused = new LinkedHashSet<>();
     private final ShardRole role;
     private final NodeIdentity identity;
     private final ShardMember.Address self;
@@ -68,7 +75,29 @@ final class FeedAdmission {
                     .setLeaderPort(leader.port())
                     .build();
         }
-        return upstream() == null ? refusal(whyNoUpstream(following, hello, host)) : null;
+        if (upstream() != null) {
+            return null;
+        }
+        noteRefused(host, hello.getPort());
+        return refusal(whyNoUpstream(following, hello, host));
+    }
+
+    private synchronized void noteRefused(String host, int port) {
+        if (host.length() <= HOST_LENGTH_MAX) {
+            refused.addLast(NodeEntry.newBuilder()
+                    .setHost(host)
+                    .setPort(port)
+                    .setPeerPort(port)
+                    .build());
+        }
+        if (refused.size() > REFUSED_MAX) {
+            refused.removeFirst();
+        }
+    }
+
+    /// The addresses of the last followers that this node could not serve.
+    synchronized List<NodeEntry> refused() {
+        return List.copyOf(refused);
     }
 
     private boolean isFull() {

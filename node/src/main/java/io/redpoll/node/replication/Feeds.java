@@ -3,11 +3,11 @@ package io.redpoll.node.replication;
 import io.redpoll.node.consensus.Quorum;
 import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.proto.process.HeapBudget;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -138,15 +138,27 @@ public final class Feeds {
 
     /// Whether another node follows and has the journal up to a position.
     boolean isAnyNodeAt(long position) {
-        return isAnyNodeAt(position, nodeId -> true);
+        return nodes().stream().anyMatch(feed -> isAt(feed, position));
     }
 
-    /// Like [#isAnyNodeAt(long)], but considers only some of the nodes.
+    /// Like [#isAnyNodeAt(long)], for the nodes that an election could choose.
     ///
-    /// @param counts selects the nodes by their ID
-    boolean isAnyNodeAt(long position, Predicate<String> counts) {
-        return nodes().stream()
-                .anyMatch(feed -> feed.isOnline() && feed.received() >= position && counts.test(feed.nodeId()));
+    /// @param replicas the IDs of all replicas of the shard
+    /// @param isStrict whether replicas with `replica-priority 0` can win. Otherwise they count only if all have it
+    boolean isAnySuccessorAt(long position, Collection<String> replicas, boolean isStrict) {
+        var listed = nodes().stream()
+                .filter(feed -> replicas.contains(feed.nodeId()))
+                .toList();
+        var excluded = listed.stream()
+                .filter(GrpcReplica::isNeverElected)
+                .map(GrpcReplica::nodeId)
+                .toList();
+        boolean allCount = isStrict || excluded.containsAll(replicas);
+        return listed.stream().anyMatch(feed -> isAt(feed, position) && (allCount || !feed.isNeverElected()));
+    }
+
+    private static boolean isAt(GrpcReplica feed, long position) {
+        return feed.isOnline() && feed.received() >= position;
     }
 
     /// How many followers have the journal up to a position.

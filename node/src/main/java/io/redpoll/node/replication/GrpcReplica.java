@@ -106,6 +106,11 @@ final class GrpcReplica implements Replica, Feed.Transport {
         return hello.getNodeId();
     }
 
+    /// Whether it had `replica-priority 0` when it connected.
+    boolean isNeverElected() {
+        return hello.getNeverElected();
+    }
+
     FollowerProgress progress() {
         return feed.progress();
     }

@@ -34,6 +34,7 @@ import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.LeaderMessage;
 import io.redpoll.proto.rpc.LeaseRequest;
 import io.redpoll.proto.rpc.LeaseTerms;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PauseReply;
 import io.redpoll.proto.rpc.PauseRequest;
 import io.redpoll.proto.rpc.PromiseReply;
@@ -45,6 +46,7 @@ import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.TakeOverRequest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -247,6 +249,7 @@ public final class ShardMember implements AutoCloseable {
     synchronized PromiseReply promise(PromiseRequest request) throws IOException {
         return role.promise(request).toBuilder()
                 .setReplicaPriority(priority())
+                .setStrict(agreement.replicas() > 0)
                 .setLeaderSilenceMs(lease.silenceMs())
                 .setLease(LeaseRequest.newBuilder().setFromNs(data.time().nowNs()))
                 .build();
@@ -322,6 +325,11 @@ public final class ShardMember implements AutoCloseable {
         return following == null ? "" : following.linkError();
     }
 
+    /// Empty unless this node waits for an election.
+    List<NodeEntry> refusedReplicas() {
+        return withoutLeader().isEmpty() ? List.of() : admission.refused();
+    }
+
     long linkDownMs() {
         return checks.linkDownMs();
     }
@@ -333,6 +341,7 @@ public final class ShardMember implements AutoCloseable {
         var directives = config.get();
         return StatusReply.newBuilder()
                 .setReplicaPriority(priority())
+                .setStrict(agreement.replicas() > 0)
                 .setUnannounced(!directives.isAnnounced())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
@@ -616,8 +625,8 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// Whether the journal up to a position would survive a crash of this node: it is as durable here as
-    /// configured, and a replica has it. If the cluster map lists no replicas, the append-only file must have it,
-    /// if there is one.
+    /// configured, and a replica that can be elected has it. If the cluster map lists no replicas, the append-only
+    /// file must have it, if there is one.
     public boolean isSafe(long position) {
         feeds.quorum().askForAcknowledgements(data.time().nowNs());
         var replicas = data.state().slots().replicas();
@@ -625,7 +634,7 @@ public final class ShardMember implements AutoCloseable {
         return gate.isSafe(position)
                 && (replicas.isEmpty()
                         ? !file.hasFile() || position <= file.written()
-                        : feeds.isAnyNodeAt(position, replicas::contains));
+                        : feeds.isAnySuccessorAt(position, replicas, agreement.replicas() > 0));
     }
 
     /// Number of replicas that have all data and have answered recently.

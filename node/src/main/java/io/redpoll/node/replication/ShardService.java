@@ -83,7 +83,8 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
                     .setUndoneBytes(data.recovery().undoneBytes())
                     .setUndoneFile(data.recovery().undoneFile())
                     .setCutOff(data.state().is(ServingState.CUT_OFF))
-                    .setLinkError(member.linkError());
+                    .setLinkError(member.linkError())
+                    .addAllRefusedReplicas(member.refusedReplicas());
             if (control != null) {
                 var self = control.self();
                 status.setTlsPort(self.getTlsPort())
