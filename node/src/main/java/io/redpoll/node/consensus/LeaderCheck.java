@@ -2,6 +2,7 @@ package io.redpoll.node.consensus;
 
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.proto.cluster.Epochs;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.Welcome;
 import java.io.IOException;
@@ -48,10 +49,12 @@ public final class LeaderCheck {
                 && Ids.isValid(welcome.getShardId())
                 && welcome.getUpstreamCount() <= CHAIN_LENGTH_MAX
                 && welcome.getUpstreamList().stream().allMatch(Ids::isValid)
-                && LongStream.of(welcome.getEpoch(), welcome.getStartOffset(), welcome.getCommonOffset())
+                && Epochs.isPlausible(welcome.getEpoch())
+                && LongStream.of(welcome.getStartOffset(), welcome.getCommonOffset())
                         .allMatch(number -> number >= 0 && number <= EpochTable.NUMBER_MAX)
                 && welcome.getHistoryList().stream()
                         .allMatch(start -> EpochTable.isStorable(start.getEpoch(), start.getCoordinator())
+                                && Epochs.isPlausible(start.getEpoch())
                                 && (!welcome.getFull() || start.getOffset() <= welcome.getStartOffset()));
     }
 

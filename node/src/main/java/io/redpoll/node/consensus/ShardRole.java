@@ -3,6 +3,7 @@ package io.redpoll.node.consensus;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.proto.cluster.Epochs;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.AgreeRequest;
@@ -204,6 +205,7 @@ public final class ShardRole {
 
     private @Nullable String refusePromise(PromiseRequest request) {
         if (!EpochTable.isStorable(request.getEpoch(), request.getCoordinator())
+                || !Epochs.isPlausible(request.getEpoch())
                 || !Ids.isValid(request.getShardId())) {
             return "the epoch, its coordinator or the shard is invalid";
         }
@@ -343,7 +345,9 @@ public final class ShardRole {
 
     /// Whether [#heard(Hello)] would make this node step down.
     public boolean isNewer(Hello hello) {
-        return hello.getShardId().equals(identity.shardId()) && hello.getPromisedEpoch() > ledEpoch;
+        return hello.getShardId().equals(identity.shardId())
+                && hello.getPromisedEpoch() > ledEpoch
+                && Epochs.isPlausible(hello.getPromisedEpoch());
     }
 
     /// Follows a leader, unless its epoch is older than the epoch that this node has promised.

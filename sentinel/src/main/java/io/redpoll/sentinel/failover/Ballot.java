@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.proto.cluster.Epochs;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.LeadRequest;
@@ -66,6 +67,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
         long newest = replies.stream()
                 .filter(reply -> !reply.getGranted())
                 .mapToLong(PromiseReply::getPromisedEpoch)
+                .filter(Epochs::isPlausible)
                 .max()
                 .orElse(0);
         return newest < epoch ? 0 : newest + 1;
@@ -85,7 +87,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                     .map(reply -> new Outcome(reply, ""))
                     .orElse(new Outcome(null, "the node did not promise epoch " + epoch));
         }
-        var electorate = electorate(wanted);
+        var electorate = electorate(wanted, replies);
         if (!MasterSelection.isQuorum(ofVoters(replies), electorate)) {
             return new Outcome(
                     null,
@@ -141,13 +143,16 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                 .count();
     }
 
-    private MasterSelection.Electorate electorate(@Nullable String wanted) {
+    private MasterSelection.Electorate electorate(@Nullable String wanted, Collection<PromiseReply> replies) {
+        // Sentinels that have lost their state learn the mode only from a master that leads.
+        boolean isStrict = shard.strictReplicas() > 0
+                || (shard.epoch() == 0 && replies.stream().anyMatch(PromiseReply::getStrict));
         return new MasterSelection.Electorate(
                 shard.voters().size(),
                 shard.votesNeeded(),
                 wanted == null ? shard.master().getId() : wanted,
                 shard.epoch() > 0,
-                wanted == null && shard.strictReplicas() == 0);
+                wanted == null && !isStrict);
     }
 
     /// The entry that makes the winner the master. In strict mode, it is refused if the voters have changed, because

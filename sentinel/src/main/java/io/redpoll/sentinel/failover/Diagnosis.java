@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.proto.cluster.Epochs;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.StatusReply;
@@ -152,8 +153,9 @@ public enum Diagnosis {
         return !master.down() && last != null && leadsSince(last.status()) >= shard.epoch();
     }
 
-    /// The epoch that a node leads in; -1 if it does not lead.
+    /// The epoch that a node leads in; -1 if it does not lead, or claims an impossible epoch.
     public static long leadsSince(StatusReply status) {
-        return status.getRole() == Role.LEADER ? status.getPosition().getEpoch() : -1;
+        long epoch = status.getPosition().getEpoch();
+        return status.getRole() == Role.LEADER && Epochs.isPlausible(epoch) ? epoch : -1;
     }
 }

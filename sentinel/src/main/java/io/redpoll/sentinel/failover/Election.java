@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.proto.cluster.Epochs;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
 import io.redpoll.proto.rpc.Installed;
@@ -142,6 +143,7 @@ public final class Election {
                 .map(Observation::status)
                 .mapToLong(status ->
                         Math.max(status.getPromisedEpoch(), status.getPosition().getEpoch()))
+                .filter(Epochs::isPlausible)
                 .reduce(shard.epoch(), Math::max);
     }
 

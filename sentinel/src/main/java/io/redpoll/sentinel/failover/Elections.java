@@ -99,6 +99,7 @@ final class Elections implements Election.Coordinator {
                 .setPosition(status.getPosition())
                 .setCaughtUp(status.getCaughtUp())
                 .setReplicaPriority(ReplicaPriority.of(status))
+                .setStrict(status.getStrict())
                 .build();
     }
 

@@ -56,6 +56,18 @@ class BallotTest {
                         .getNodeId());
     }
 
+    /// Sentinels that have lost their state have no epoch, and have not heard of strict mode from a master.
+    @Test
+    void firstElectionLearnsOfStrictModeFromTheNodes() {
+        var excluded = at("b", 1, 200).toBuilder()
+                .setReplicaPriority(0)
+                .setStrict(true)
+                .build();
+        var ballot = Ballot.by("sentinel", shard(0, 0), 2);
+
+        assertEquals(excluded, winner(ballot, List.of(at("a", 1, 100), excluded), Ballot.Candidacy.OPEN));
+    }
+
     @Test
     void joiningAndRemovedReplicasDoNotVote() {
         var shard = shard(1, 1);
@@ -108,6 +120,8 @@ class BallotTest {
         assertEquals(0, ballot.nextEpoch(TWO));
         var refusal = PromiseReply.newBuilder().setPromisedEpoch(7).build();
         assertEquals(8, ballot.nextEpoch(List.of(promise("a"), refusal)));
+        var forged = PromiseReply.newBuilder().setPromisedEpoch(1L << 59).build();
+        assertEquals(8, ballot.nextEpoch(List.of(forged, refusal)));
     }
 
     private static PromiseReply winner(Ballot ballot, List<PromiseReply> replies, Ballot.Candidacy candidacy) {
