@@ -15,12 +15,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Makes the replicas of one shard follow its master: after an election, after a restart, and after a manual REPLICAOF.
 ///
 /// If the master is monitored by `sentinel monitor`, at most `parallel-syncs` replicas are redirected at a time; the
-/// next one follows when one of them has caught up. This limit does not apply to the shards of a cluster: their
-/// replicas already know the master from the map, and usually need only a few bytes of journal, not a snapshot.
+/// next one follows when one of them has caught up, or has had no link for `failover-timeout`. Neither a former
+/// master that still leads has to wait, nor a replica that a strict master lacks. The limit does not apply to the
+/// shards of a cluster: their replicas already know the master from the map, and usually need only a few bytes of
+/// journal, not a snapshot.
 public final class ReplicaReconfiguration {
     private static final int FOLLOW_MS_MAX = 1_000;
     private static final long REPEAT_NS = TimeUnit.SECONDS.toNanos(1);
@@ -38,22 +41,25 @@ public final class ReplicaReconfiguration {
 
     /// Tells replicas to follow the master, if they do not. Does not wait for their replies.
     void settle(Shard shard, Function<NodeEntry, Verdict> verdicts) {
-        int syncing = 0;
-        for (var replica : shard.replicas()) {
-            var observation = verdicts.apply(replica).observation();
-            if (observation != null
-                    && follows(observation.status(), shard)
-                    && !observation.status().getLinkUp()) {
-                syncing++;
-            }
-        }
+        var followers = shard.replicas().stream()
+                .flatMap(replica -> Stream.ofNullable(verdicts.apply(replica).observation()))
+                .map(Observation::status)
+                .filter(status -> follows(status, shard))
+                .toList();
+        long syncing = followers.stream()
+                .filter(status -> !status.getLinkUp())
+                .filter(status -> status.getLinkDownMs() < shard.directives().failoverTimeoutMs())
+                .count();
+        long linked = followers.stream().filter(StatusReply::getLinkUp).count();
+        boolean isLimited = shard.plain() && linked >= shard.strictReplicas();
         for (var replica : shard.replicas()) {
             var observation = verdicts.apply(replica).observation();
             if (observation == null || follows(observation.status(), shard) || wasJustTold(replica, observation)) {
                 continue;
             }
-            if (shard.plain() && syncing >= shard.directives().parallelSyncs()) {
-                return;
+            boolean leads = Diagnosis.leadsSince(observation.status()) >= 0;
+            if (isLimited && !leads && syncing >= shard.directives().parallelSyncs()) {
+                continue;
             }
             syncing++;
             tell(shard, replica);

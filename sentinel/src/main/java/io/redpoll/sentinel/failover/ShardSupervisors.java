@@ -31,6 +31,9 @@ import java.util.function.Function;
 /// The tasks of the group's leader: a [ShardSupervisor] for each shard, a [ReplicaDiscovery] for each monitored
 /// master, and marking nodes as down in the state. While another sentinel leads, only [EarlyRaftElection] runs.
 public final class ShardSupervisors {
+    /// For how many masters nodes are looked for at once. Each search has one connection at a time.
+    private static final int EXPLORATIONS_MAX = 8;
+
     private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int END_LEASE_MS_MAX = 5_000;
 
@@ -47,6 +50,10 @@ public final class ShardSupervisors {
     private final FailoverCounts counts;
     private final Function<Shard, Authority> authority;
     private final Map<String, ShardSupervisor> supervisors = new ConcurrentHashMap<>();
+    /// The names of the masters whose nodes are being looked for, or wait for that.
+    private final Set<String> exploring = ConcurrentHashMap.newKeySet();
+
+    private final Semaphore explorations = new Semaphore(EXPLORATIONS_MAX, true);
     private final AtomicBoolean onRound = new AtomicBoolean();
     private final Semaphore leaseEnds = new Semaphore(StateLimits.PROCESS.nodesMax() / 4);
     private long roundAtNs;
@@ -206,14 +213,30 @@ public final class ShardSupervisors {
                 if (isAgreementDue(shard)) {
                     agreements.agree(shard);
                 }
-                if (shard.plain()) {
-                    discovery.explore(shard);
+                if (shard.plain() && exploring.add(shard.name())) {
+                    Thread.ofVirtual().name("discovery").start(() -> explore(shard.name()));
                 }
             }
         } catch (IOException noAgreement) {
             events.note("could not record what was found: " + noAgreement.getMessage());
         } finally {
             onRound.set(false);
+        }
+    }
+
+    /// Each master has its own thread, because silent replicas delay it for a second each.
+    private void explore(String name) {
+        explorations.acquireUninterruptibly();
+        try {
+            var shard = group.state().shard(name).orElse(null);
+            if (shard != null) {
+                discovery.explore(shard);
+            }
+        } catch (IOException noAgreement) {
+            events.note("could not record what was found: " + noAgreement.getMessage());
+        } finally {
+            explorations.release();
+            exploring.remove(name);
         }
     }
 
