@@ -54,6 +54,8 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     private long votersVersion;
     private List<String> holders = List.of();
     private boolean losesAgreements;
+    private boolean canLink = true;
+    private List<NodeEntry> refusedReplicas = List.of();
     private long linkDownMs;
     private volatile boolean isSuspended;
     private volatile Runnable beforePromise = () -> {};
@@ -153,6 +155,27 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         copy(leader);
         leaderId = leader.id();
         info = "role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:" + leader.entry.getPort() + "\r\n";
+    }
+
+    /// Like a master after a restart from an old snapshot, which refuses its replicas until it is elected.
+    synchronized void awaitElection(FakeNode... refused) {
+        loadSnapshot(1);
+        role = Role.FOLLOWER;
+        leaderId = id();
+        linkDownMs = 10_000;
+        refusedReplicas = Stream.of(refused).map(FakeNode::entry).toList();
+    }
+
+    /// From now on, the node gets no link to any master.
+    synchronized void failToLink() {
+        canLink = false;
+    }
+
+    /// Makes the node report that it leads in an epoch.
+    synchronized void claim(long epoch) {
+        role = Role.LEADER;
+        leaderId = "";
+        position = position.toBuilder().setEpoch(epoch).build();
     }
 
     /// Sets `replica-priority` and `replica-announced`.
@@ -286,7 +309,8 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 .setCaughtUp(caughtUp)
                 .setKeys(keys)
                 .setClusterEnabled(true)
-                .setLinkUp(!leaderId.isEmpty())
+                .setLinkUp(canLink && !leaderId.isEmpty() && !leaderId.equals(id()))
+                .addAllRefusedReplicas(refusedReplicas)
                 .setMissedLeader(missedLeader)
                 .setLinkDownMs(linkDownMs)
                 .setValidityFactor(10)

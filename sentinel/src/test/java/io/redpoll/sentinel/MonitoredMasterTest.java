@@ -27,7 +27,7 @@ class MonitoredMasterTest {
     @TempDir
     Path directory;
 
-    private final int masterPort = Ports.take(2);
+    private final int masterPort = Ports.take(3);
     private final int replicaPort = masterPort + 1;
     private TestSentinels sentinels;
     private FakeNode master;
@@ -126,6 +126,52 @@ class MonitoredMasterTest {
         master.kill();
         Await.until("failover", replica::leads);
         assertEquals(TestSentinels.DOWN_AFTER_MS, replica.appointments.element().getDurationMs());
+    }
+
+    @Test
+    void replicaWithoutALinkDoesNotKeepAFormerMasterLeading() throws Exception {
+        var unlinked = sentinels.node(3, replicaPort + 1);
+        unlinked.configure(0, true);
+        unlinked.failToLink();
+        monitorMasterWithReplica();
+        master.info(
+                "role:master\r\nslave0:ip=127.0.0.1,port=" + unlinked.entry().getPort() + ",state=online\r\n");
+        Await.until("both follow", () -> unlinked.leaderId().equals(master.id()));
+        master.kill();
+        Await.until("failover", () -> unlinked.leaderId().equals(replica.id()));
+
+        master.start();
+        master.leadAlone("role:master");
+
+        Await.until("the former master follows", () -> master.leaderId().equals(replica.id()));
+    }
+
+    @Test
+    void impossibleEpochOfAReplicaIsIgnored() throws Exception {
+        var forged = sentinels.node(3, replicaPort + 1);
+        monitorMasterWithReplica();
+        master.info("role:master\r\nslave0:ip=127.0.0.1,port=" + forged.entry().getPort() + ",state=online\r\n");
+        Await.until("both follow", () -> forged.leaderId().equals(master.id()));
+        forged.claim(1L << 59);
+        Await.until("the sentinels have seen it", () -> !forged.leads());
+
+        forged.kill();
+        master.kill();
+
+        Await.until("failover", replica::leads);
+        assertTrue(replica.epoch() < 1_000, "epoch " + replica.epoch());
+    }
+
+    @Test
+    void restartedMasterIsNotElectedWithoutTheReplicasThatItHasRefused() throws Exception {
+        master.write(100);
+        replica.followAlone(master);
+        master.awaitElection(replica);
+
+        monitor();
+
+        Await.until("one leads", () -> master.leads() || replica.leads());
+        assertTrue(replica.leads());
     }
 
     /// Otherwise the replica's data would replace that of the master.

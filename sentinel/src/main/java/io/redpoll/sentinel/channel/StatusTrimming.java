@@ -12,11 +12,12 @@ final class StatusTrimming {
 
     private StatusTrimming() {}
 
-    /// Cuts the texts of a large reply, and drops its unknown fields and its map, for which a probe never asks.
+    /// Cuts the texts of a large reply, and drops its unknown fields and what a probe never asks for.
     static StatusReply trimmed(StatusReply reply) {
         return ParsedSize.of(reply) <= UNTRIMMED_BYTES_MAX
                 ? reply
-                : (StatusReply) trimmedFields(reply.toBuilder().clearMap().build());
+                : (StatusReply) trimmedFields(
+                        reply.toBuilder().clearMap().clearRefusedReplicas().build());
     }
 
     private static Message trimmedFields(Message message) {

@@ -14,6 +14,7 @@ import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -30,7 +31,12 @@ import java.util.regex.Pattern;
 final class ReplicaDiscovery {
     private static final int ANSWER_MS_MAX = 1_000;
     private static final int REPLICAS_MAX = 256;
+    private static final int REFUSED_MAX = 16;
     private static final int WARNINGS_MAX = 4096;
+
+    /// By this time after its start, a master has heard from the replicas that are running.
+    private static final int REPLICAS_RETRY_MS_MAX = 2_500;
+
     private static final Pattern REPLICA = Pattern.compile("(?m)^slave\\d+:ip=([^,]{1,255}),port=(\\d{1,5})");
     private static final Pattern MASTER = Pattern.compile("(?m)^master_host:(\\S+)\\s+master_port:(\\d{1,5})");
 
@@ -88,11 +94,44 @@ final class ReplicaDiscovery {
             return;
         }
         var status = observation.status();
-        if (isLastLeader(status) || (isNew(status) && isMasterNew(shard))) {
+        if (isLastLeader(status) && status.getRole() != Role.LEADER && !status.getCaughtUp()) {
+            if (status.getLinkDownMs() >= REPLICAS_RETRY_MS_MAX) {
+                learnWithReplicas(shard, shard.master());
+            }
+        } else if (isLastLeader(status) || (isNew(status) && isMasterNew(shard))) {
             learn(shard, shard.master().toBuilder().setId(status.getNodeId()).build());
         } else if (!isNew(status)) {
             learnMasterOf(shard);
         }
+    }
+
+    /// Learns a master that may have lost writes in a restart. Its replicas must take part in the election, but it
+    /// lists none in its INFO, because it refuses them until then.
+    private void learnWithReplicas(Shard shard, NodeEntry address) throws IOException {
+        var master =
+                status(shard, address).filter(ReplicaDiscovery::isLastLeader).orElse(null);
+        if (master == null) {
+            return;
+        }
+        var replicas = new LinkedHashMap<String, NodeEntry>();
+        for (var refused :
+                master.getRefusedReplicasList().stream().limit(REFUSED_MAX).toList()) {
+            var candidate = at(refused.getHost(), refused.getPort());
+            status(shard, candidate)
+                    .filter(status -> status.getShardId().equals(master.getShardId()))
+                    .filter(status -> !status.getNodeId().equals(master.getNodeId()))
+                    .map(status ->
+                            candidate.toBuilder().setId(status.getNodeId()).build())
+                    .filter(replica ->
+                            group.state().shards().stream().noneMatch(other -> isImpostor(replica, shard, other)))
+                    .ifPresent(replica -> replicas.putIfAbsent(replica.getId(), replica));
+        }
+        group.propose(ControlEntry.newBuilder()
+                .setLearn(Learn.newBuilder()
+                        .setShard(shard.name())
+                        .setNode(address.toBuilder().setId(master.getNodeId()))
+                        .addAllReplicas(replicas.values())
+                        .setReplacesSeed(true)));
     }
 
     /// Whether a node leads, or led until it was restarted and is now waiting for an election.
