@@ -57,8 +57,12 @@ record StateMerge(ControlSnapshot own) {
         own.getMonitoredList().forEach(master -> masters.put(master.getShard().getName(), master));
         var taken = new HashSet<String>();
         own.getMap().getShardsList().forEach(shard -> taken.add(shard.getName()));
+        var merged = new HashSet<String>();
         for (var master : other.getMonitoredList()) {
             var name = master.getShard().getName();
+            if (!merged.add(name)) {
+                continue; // only in a forged entry, where each repetition would be compared with all nodes
+            }
             var known = masters.get(name);
             if (known != null
                     && !isSame(known, master)
@@ -81,18 +85,25 @@ record StateMerge(ControlSnapshot own) {
                 .build();
     }
 
-    /// Whether two entries have the same name and a node in common.
+    /// Whether two entries have the same name and a node in common. A node without an id is known by its address.
     static boolean isSame(Monitored one, Monitored other) {
-        return one.getShard().getName().equals(other.getShard().getName())
-                && one.getNodesList().stream()
-                        .anyMatch(node -> other.getNodesList().stream().anyMatch(same -> isSame(node, same)));
+        if (!one.getShard().getName().equals(other.getShard().getName())) {
+            return false;
+        }
+        var ids = new HashSet<String>();
+        var addresses = new HashSet<String>();
+        var addressesWithoutId = new HashSet<String>();
+        for (var node : one.getNodesList()) {
+            ids.add(node.getId());
+            (node.getId().isEmpty() ? addressesWithoutId : addresses).add(addressOf(node));
+        }
+        return other.getNodesList().stream()
+                .anyMatch(node -> addressesWithoutId.contains(addressOf(node))
+                        || (node.getId().isEmpty() ? addresses.contains(addressOf(node)) : ids.contains(node.getId())));
     }
 
-    private static boolean isSame(NodeEntry one, NodeEntry other) {
-        if (one.getId().isEmpty() || other.getId().isEmpty()) {
-            return one.getHost().equals(other.getHost()) && one.getPort() == other.getPort();
-        }
-        return one.getId().equals(other.getId());
+    private static String addressOf(NodeEntry node) {
+        return node.getHost() + ":" + node.getPort();
     }
 
     /// The own values stay, unless the other sentinel has started with an edited file: see [SettingsChange].
