@@ -285,7 +285,7 @@ final class TlsFiles {
         var client = certificates.client();
         try {
             return (JdkSslContext) SslContextBuilder.forClient()
-                    .keyManager(client.key(), client.chain())
+                    .keyManager(new SingleKeyManager(client.key(), client.chain()))
                     .trustManager(SecurityLevel.trust(certificates.authorities(), config.ciphers()))
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
