@@ -162,6 +162,10 @@ public final class ClientBudget {
         return session.heldBytes() + session.queuedBytes();
     }
 
+    boolean isHeapHalfFull() {
+        return heap.usedBytes() > limits.clientHeapMax() / 2;
+    }
+
     /// Whether the heap really has room for another connection.
     public boolean hasRoomForConnection() {
         return MeasuredHeap.allowsGrowth(heap.usedBytes() + SESSION_BYTES, SESSION_BYTES);

@@ -32,6 +32,9 @@ public final class Mailbox {
     /// If more bytes than this are waiting, a single summary may replace many messages.
     private static final int DETAILED_BYTES_MAX = 4 << 20;
 
+    /// The threshold while the heap for clients is half full. Otherwise one write could close thousands of them.
+    private static final int DETAILED_BYTES_IF_SHORT_MAX = 1 << 10;
+
     /// The same threshold for output that the client has not read yet. It is higher because that may be one long reply.
     private static final int DETAILED_OUTPUT_BYTES_MAX = 32 << 20;
 
@@ -128,7 +131,8 @@ public final class Mailbox {
     /// Like [#put(PushMessage, long)], but if many bytes are already waiting, a single summary replaces this message
     /// and all further ones until the summary is sent.
     public void put(PushMessage message, PushMessage summary) {
-        if (waitingBytes.get() <= DETAILED_BYTES_MAX
+        boolean isHeapShort = budget != null && budget.isHeapHalfFull();
+        if (waitingBytes.get() <= (isHeapShort ? DETAILED_BYTES_IF_SHORT_MAX : DETAILED_BYTES_MAX)
                 && session.connection().outputBytes() <= DETAILED_OUTPUT_BYTES_MAX) {
             put(message, 0);
         } else if (hasSummary.compareAndSet(false, true)) {

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Which sessions may have cached which keys. Safe for any thread.
 ///
-/// Each key is one off-heap block, with the ids of its sessions before its bytes; blocks with the same hash are
-/// chained. The table is split into parts with a lock each, so that two event loops rarely wait for each other, and no
-/// part takes long to grow.
+/// Each key is one off-heap block, with the sorted ids of its sessions before its bytes; blocks with the same hash
+/// are chained. The table is split into parts with a lock each, so that two event loops rarely wait for each other,
+/// and no part takes long to grow.
 ///
 /// For a key longer than [#KEY_BYTES_MAX], only the hash and the length are stored, because a client may read many such
 /// keys, even nonexistent ones. If such a key is evicted from the table, its clients must drop all their keys.
@@ -251,14 +251,14 @@ final class TrackingTable {
 
         private void addTo(long entry, long before, int head, long session) {
             int sessions = Memory.getInt(entry + COUNT);
-            for (int i = 0; i < sessions; i++) {
-                if (Memory.getLong(entry + IDS + 8L * i) == session) {
-                    return;
-                }
+            int place = placeOf(entry, sessions, session);
+            if (place < sessions && Memory.getLong(entry + IDS + 8L * place) == session) {
+                return;
             }
             long target = entry;
             if (sessions == Memory.getInt(entry + CAPACITY)) {
                 sessions = dropGone(entry, sessions);
+                place = placeOf(entry, sessions, session);
                 if (sessions == Memory.getInt(entry + CAPACITY)) {
                     target = widened(entry, sessions * 2);
                     if (before == 0) {
@@ -268,9 +268,25 @@ final class TrackingTable {
                     }
                 }
             }
-            Memory.putLong(target + IDS + 8L * sessions, session);
+            long at = target + IDS + 8L * place;
+            Memory.move(at, at + 8, 8L * (sessions - place));
+            Memory.putLong(at, session);
             Memory.putInt(target + COUNT, sessions + 1);
             countSessions(1);
+        }
+
+        /// The index of the first id of an entry that is not lower than this one.
+        private static int placeOf(long entry, int sessions, long session) {
+            int low = 0;
+            for (int high = sessions; low < high; ) {
+                int middle = (low + high) >>> 1;
+                if (Memory.getLong(entry + IDS + 8L * middle) < session) {
+                    low = middle + 1;
+                } else {
+                    high = middle;
+                }
+            }
+            return low;
         }
 
         private void countSessions(int more) {
