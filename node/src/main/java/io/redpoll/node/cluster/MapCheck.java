@@ -6,6 +6,7 @@ import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
 import java.util.HashSet;
 import java.util.List;
@@ -47,6 +48,10 @@ final class MapCheck {
 
     private static boolean hasFewEntries(ClusterMap map) {
         return map.getNodesCount() <= HeapBudget.COMMANDS.bytesMax() / NODE_BYTES
+                && map.getShardsList().stream()
+                                .mapToLong(ShardEntry::getReplicasCount)
+                                .sum()
+                        <= map.getNodesCount()
                 && map.getSentinelsCount() <= SENTINELS_MAX
                 && map.getMovesCount() <= HashSlot.COUNT;
     }
