@@ -232,7 +232,11 @@ final class BlockedClientWaker {
             held.add(slot);
         }
         if (!held.tryLockAdded()) {
-            longCommands.whenOneEnds(waits.postpone(queue));
+            if (held.isAwaitingSlowCommand()) {
+                longCommands.whenOneEnds(waits.postpone(queue));
+            } else {
+                waits.retry(queue);
+            }
             return false;
         }
         mayWrite = !state.is(Admission.STOPS_CHANGES) && !state.slots().isFrozen(key.slot());

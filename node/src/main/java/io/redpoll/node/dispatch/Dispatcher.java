@@ -563,6 +563,10 @@ public final class Dispatcher implements Runner {
             if (isShort) {
                 memory.holdBack();
             }
+            if (!hasEvicted && access.slotAwaitedByEviction() >= 0) {
+                held.hold(access.slotAwaitedByEviction()); // holds the command back until that slot is free
+                throw Route.LOCK_IS_TAKEN;
+            }
             var others = shared.longCommands();
             throw others.isEverythingHeld() && !session.isOffloaded()
                     ? others.refusal()

@@ -79,9 +79,14 @@ final class HeldSlots {
         return slot;
     }
 
+    /// Whether a slow command held the lock that could not be taken.
+    boolean isAwaitingSlowCommand() {
+        return busySlot != Frame.NO_SLOT;
+    }
+
     /// The error for a command that needs the lock that could not be taken.
     private CommandException refusal() {
-        var refusal = longCommands.refusal();
+        var refusal = isAwaitingSlowCommand() ? longCommands.refusal() : Route.LOCK_IS_TAKEN;
         refusedSlot = refusal == Route.LATER ? busySlot : Frame.NO_SLOT;
         return refusal;
     }
@@ -122,7 +127,7 @@ final class HeldSlots {
                 return true;
             }
         } while (System.nanoTime() - begunNs <= waitNs());
-        busySlot = Frame.NO_SLOT;
+        busySlot = locks.isHeldForLong(slot) ? slot : Frame.NO_SLOT;
         return false;
     }
 

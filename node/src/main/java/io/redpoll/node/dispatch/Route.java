@@ -30,6 +30,10 @@ final class Route {
     /// The command is tried again soon: see [MemoryBackPressure]. Never sent to a client.
     static final CommandException MEMORY_IS_SHORT = new CommandException("TRYAGAIN Held back");
 
+    /// A lock stayed taken, but not by a slow command, so nobody announces its release. The command is tried again
+    /// soon. Never sent to a client.
+    static final CommandException LOCK_IS_TAKEN = new CommandException("TRYAGAIN Held back");
+
     /// How long a client that was redirected here by ASK waits for a newer map.
     private static final long MAP_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -40,7 +44,11 @@ final class Route {
 
     /// Whether a command must be tried again instead of answered.
     static boolean isHeldBack(CommandException outcome) {
-        return outcome == LATER || outcome == MAP_IS_OLD || outcome == IN_TRANSIT || outcome == MEMORY_IS_SHORT;
+        return outcome == LATER
+                || outcome == MAP_IS_OLD
+                || outcome == IN_TRANSIT
+                || outcome == MEMORY_IS_SHORT
+                || outcome == LOCK_IS_TAKEN;
     }
 
     /// Returns the redirect or the error for a command, or null if this node runs it. If [#isHeldBack] is true for the

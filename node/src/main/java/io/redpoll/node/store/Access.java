@@ -325,6 +325,11 @@ public final class Access {
         return new DefragWalk(keyspace, table, cache, freed, evacuation, between);
     }
 
+    /// After an eviction has failed: a slot with evictable keys that a slow command had locked; -1 if it met none.
+    public int slotAwaitedByEviction() {
+        return eviction.busySlot();
+    }
+
     Eviction eviction() {
         return eviction;
     }

@@ -39,6 +39,9 @@ final class Eviction {
     /// Whether the current run has met a slot that will soon be free, as all are when a snapshot begins.
     private boolean wasLockedBriefly;
 
+    /// A slot whose keys the last run could not evict because a slow command has locked it; -1 if it met none.
+    private int busySlot = -1;
+
     Eviction(Keyspace keyspace, KeyspaceConfig config, Access access, KeyTable table) {
         this.keyspace = keyspace;
         this.config = config;
@@ -78,6 +81,7 @@ final class Eviction {
         int evicted = 0;
         keyBytes = 0;
         wasLockedBriefly = false;
+        busySlot = -1;
         access.begin(chooseDatabase(policy), access.nowMs());
         while (vain < VAIN_MAX && keyspace.isOverLimitExactly() && !access.isListenerBehind()) {
             int slot = chooseSlot(policy.onlyVolatile() ? table.database().volatiles : table.database().counts);
@@ -158,20 +162,36 @@ final class Eviction {
         long size = 0;
         largest = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            int count = counts.get(slot);
-            size += count;
-            largest = Math.max(largest, count);
+            size += evictable(counts, slot);
+            largest = Math.max(largest, counts.get(slot));
         }
         long left = size == 0 ? 0 : random.nextLong(size);
         int chosen = -1;
         for (int slot = 0; slot < HashSlot.COUNT && left >= 0; slot++) {
-            int count = counts.get(slot);
+            int count = evictable(counts, slot);
             if (count > 0) {
                 chosen = slot;
             }
             left -= count;
         }
         return chosen;
+    }
+
+    /// The keys of a slot, or 0 if none can be evicted soon. Choosing such a slot would only repeat the search.
+    private int evictable(SlotCounts counts, int slot) {
+        int count = counts.get(slot);
+        if (count == 0 || keyspace.isRetained(slot)) {
+            return 0;
+        }
+        if (keyspace.locks().isHeldForLong(slot)) {
+            busySlot = slot;
+            return 0;
+        }
+        return count;
+    }
+
+    int busySlot() {
+        return busySlot;
     }
 
     private boolean evictFrom(int slot, EvictionPolicy policy) {

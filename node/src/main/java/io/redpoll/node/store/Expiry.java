@@ -26,6 +26,7 @@ import java.util.function.BooleanSupplier;
 /// A bound may be too early after a key was deleted or persisted; the next call finds nothing and corrects it.
 final class Expiry {
     private static final long NO_ROOM_RETRY_MS = 1_000;
+    private static final long LOCK_WAIT_NS = 10_000;
 
     /// The most fields that one call removes from a slot.
     private static final int FIELDS_MAX = 1000;
@@ -84,7 +85,11 @@ final class Expiry {
     }
 
     private void sweep(Database database, int slot, BooleanSupplier mayRemove) {
-        keyspace.locks().lock(slot);
+        while (!keyspace.locks().tryLock(slot, LOCK_WAIT_NS)) {
+            if (keyspace.locks().isHeldForLong(slot)) {
+                return; // the keys of other slots must not wait for a slow command
+            }
+        }
         try {
             if (mayRemove.getAsBoolean() && !keyspace.isRetained(slot)) {
                 sweepLocked(database, slot);

@@ -23,6 +23,8 @@ public final class Snapshot {
     /// Event loops do not wait for the lock of a larger value: about 10 ms.
     static final long BRIEF_STEPS_MAX = 100_000;
 
+    private static final long LOCK_WAIT_NS = 1_000_000;
+
     /// How many elements are measured to estimate the bytes of a value.
     private static final int SAMPLES = 1000;
 
@@ -130,7 +132,12 @@ public final class Snapshot {
         long position = 0;
         boolean atEnd;
         do {
-            keyspace.locks().lock(slot);
+            while (!keyspace.locks().tryLock(slot, LOCK_WAIT_NS)) {
+                between.run(); // writers of other slots may be waiting for that
+                if (cancelled) {
+                    return;
+                }
+            }
             try {
                 var moved = swaps;
                 var content = keyspace.database(moved == null ? database : moved.numbersNow[database]);

@@ -225,6 +225,49 @@ class UnderestimatedWorkTest {
         assertTrue(snapshot.run());
     }
 
+    @Test
+    void briefLockIsNotTakenForThatOfAnOverdueScript() {
+        var script = dispatch.longCommands().begin(false);
+        script.overdue();
+        var client = loop.client(dispatch);
+        int slot = Slice.of("k").slot();
+
+        keyspace.locks().lock(slot);
+        assertEquals("", client.ask("GET k"), "it tries again soon");
+        client.session.wake();
+        keyspace.locks().keepForLong(slot);
+        assertTrue(client.ask("GET k").startsWith("-BUSY"));
+
+        keyspace.locks().unlock(slot);
+        script.end();
+    }
+
+    @Test
+    void snapshotDrainsItsSinkWhileASlowCommandHoldsASlot() {
+        apply("SET k v");
+        var snapshot = beginSnapshot();
+        int slot = Slice.of("k").slot();
+        keyspace.locks().forLongCommands().lock(slot);
+
+        assertTrue(snapshot.run(() -> {
+            if (keyspace.locks().isHeldForLong(slot)) {
+                keyspace.locks().unlock(slot);
+            }
+        }));
+    }
+
+    @Test
+    void keysExpireWhileASlowCommandHoldsAnotherSlot() {
+        apply("SET a v PXAT 1", "SET b v PXAT 1");
+        int slot = Slice.of("b").slot();
+        keyspace.locks().forLongCommands().lock(slot);
+
+        keyspace.expireCycle(keyspace.access(), Clock.SYSTEM.nowMs(), () -> true);
+
+        keyspace.locks().unlock(slot);
+        assertEquals(1, keyspace.size(0));
+    }
+
     private void apply(String... commands) {
         try (var applier = new Applier(dispatch, keyspace)) {
             var record = Slice.of(new String(RespCommands.encode(commands), StandardCharsets.US_ASCII));

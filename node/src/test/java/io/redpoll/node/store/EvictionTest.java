@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.proto.bytes.Slice;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -60,6 +61,21 @@ class EvictionTest {
             assertTrue(store.keyspace.evict(store.access));
         } finally {
             store.keyspace.locks().unlockAll();
+        }
+    }
+
+    @Test
+    void failureNamesTheSlotThatASlowCommandHolds() {
+        store.config.policy(EvictionPolicy.ALLKEYS_LRU);
+        store.set("k", "v".repeat(100_000), Strings.NO_EXPIRY);
+        store.config.maxmemoryBytes(1);
+        int slot = Slice.of("k").slot();
+        store.keyspace.locks().forLongCommands().lock(slot);
+        try {
+            assertFalse(store.keyspace.evictExactly(store.access));
+            assertEquals(slot, store.access.slotAwaitedByEviction());
+        } finally {
+            store.keyspace.locks().unlock(slot);
         }
     }
 
