@@ -37,6 +37,7 @@ import io.redpoll.proto.rpc.LeaseTerms;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PauseReply;
 import io.redpoll.proto.rpc.PauseRequest;
+import io.redpoll.proto.rpc.Position;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.Publication;
@@ -98,6 +99,10 @@ public final class ShardMember implements AutoCloseable {
     private final RoleEffects effects;
     private final StandaloneRole standalone;
     private final FeedAdmission admission;
+
+    /// The position in the RDB file from which this node has started; null if there was none.
+    private @Nullable Position snapshotPosition;
+
     private final ServingChecks checks;
     private final Failover failover;
     private final BooleanSupplier hasSentinels;
@@ -218,6 +223,7 @@ public final class ShardMember implements AutoCloseable {
     ///
     /// @param loaded what was found on disk; null without an append-only file
     public synchronized void start(@Nullable AofLoadResult loaded) throws IOException {
+        snapshotPosition = loaded == null && data.position().getEpoch() > 0 ? data.position() : null;
         master.caughtUp(loaded != null
                 && !gate.config().isInMemory()
                 && !data.recovery().missingWrites().hasSkippedInLoad()
@@ -250,6 +256,7 @@ public final class ShardMember implements AutoCloseable {
         return role.promise(request).toBuilder()
                 .setReplicaPriority(priority())
                 .setStrict(agreement.replicas() > 0)
+                .setFromSnapshot(data.position().equals(snapshotPosition) && master.current() == null)
                 .setLeaderSilenceMs(lease.silenceMs())
                 .setLease(LeaseRequest.newBuilder().setFromNs(data.time().nowNs()))
                 .build();

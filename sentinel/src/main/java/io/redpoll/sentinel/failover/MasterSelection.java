@@ -16,11 +16,12 @@ import java.util.Optional;
 /// A replica with priority 0 does not replace a master that is down, even if that leaves the shard without one. It
 /// leads only if the master is back without its data, and no other node has all of it.
 ///
-/// A node that has not caught up cannot lead, because it may be empty or have only a part of a snapshot. There are two
-/// exceptions. In the first election of a new shard no node has data, and the master in the map is chosen. And if all
-/// nodes of the shard have promised but none has caught up, there is no better node to wait for: all were restarted
-/// without a journal on disk, or a file was edited. Then the node with the most data is chosen; an empty one only if
-/// all are empty.
+/// A node that has not caught up cannot lead, because it may be empty or have only a part of a snapshot. There are
+/// three exceptions. A master that has started from its own RDB file leads if it has more than all nodes that have
+/// caught up. In the first election of a new shard no node has data, and the master in the map is chosen. And if
+/// all nodes of the shard have promised but none has caught up, there is no better node to wait for: all were
+/// restarted without a journal on disk, or a file was edited. Then the node with the most data is chosen; an empty
+/// one only if all are empty.
 public final class MasterSelection {
     static final Comparator<Position> BY_POSITION =
             Comparator.comparingLong(Position::getEpoch).thenComparingLong(Position::getOffset);
@@ -37,6 +38,10 @@ public final class MasterSelection {
     public record Electorate(int nodes, int votesNeeded, String master, boolean led, boolean excludes) {
         private boolean isEligible(PromiseReply reply) {
             return !excludes || ReplicaPriority.of(reply) > 0 || isMaster(reply);
+        }
+
+        private boolean isMasterWithSnapshotAfter(Position position, PromiseReply reply) {
+            return isMaster(reply) && reply.getFromSnapshot() && BY_POSITION.compare(reply.getPosition(), position) > 0;
         }
 
         private boolean isMaster(PromiseReply reply) {
@@ -64,7 +69,14 @@ public final class MasterSelection {
                 .thenComparing(PromiseReply::getNodeId, Comparator.reverseOrder());
         var complete = granted.stream().filter(PromiseReply::getCaughtUp).toList();
         if (!complete.isEmpty()) {
-            var best = complete.stream().filter(electorate::isEligible).max(order);
+            var longest = complete.stream()
+                    .map(PromiseReply::getPosition)
+                    .max(BY_POSITION)
+                    .orElseThrow();
+            var best = granted.stream()
+                    .filter(reply -> reply.getCaughtUp() || electorate.isMasterWithSnapshotAfter(longest, reply))
+                    .filter(electorate::isEligible)
+                    .max(order);
             boolean isMasterBack = granted.stream().anyMatch(electorate::isMaster);
             return best.isEmpty() && isMasterBack ? complete.stream().max(order) : best;
         }

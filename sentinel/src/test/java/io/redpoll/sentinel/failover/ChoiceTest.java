@@ -89,6 +89,18 @@ class ChoiceTest {
     }
 
     @Test
+    void masterFromItsSnapshotLeadsOnlyIfItHasMoreThanTheReplicas() {
+        var master = reply("m", 3, 500).toBuilder()
+                .setCaughtUp(false)
+                .setFromSnapshot(true)
+                .build();
+
+        assertEquals("m", choose(master, reply("a", 3, 100)));
+        assertEquals("a", choose(master, reply("a", 3, 500)));
+        assertTrue(MasterSelection.among(List.of(master), LED).isEmpty(), "a silent replica may have more");
+    }
+
+    @Test
     void nodeThatRefusedNeverLeads() {
         var refused = reply("b", 3, 900).toBuilder().setGranted(false).build();
         assertEquals("a", choose(reply("a", 3, 100), refused));
