@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -73,6 +74,10 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private static final Executor RUNNERS = Executors.newCachedThreadPool(
             Thread.ofPlatform().name("slot receiver").daemon().factory());
 
+    /// How many calls may wait for a replica at once. Each of them polls.
+    private static final int SAFETY_WAITS_MAX = 32;
+
+    private final Semaphore safetyWaits = new Semaphore(SAFETY_WAITS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final HeapAccount parsedCommands = HeapBudget.COMMANDS.open();
     private final DispatchContext dispatch;
@@ -433,7 +438,14 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     }
 
     private boolean isSafeSoon(long position) {
-        return holdsWithin(SAFE_NS_MAX, () -> isSafe.test(position));
+        if (!safetyWaits.tryAcquire()) {
+            return isSafe.test(position);
+        }
+        try {
+            return holdsWithin(SAFE_NS_MAX, () -> isSafe.test(position));
+        } finally {
+            safetyWaits.release();
+        }
     }
 
     private static boolean holdsWithin(long timeoutNs, BooleanSupplier condition) {
