@@ -125,7 +125,8 @@ final class BlockedClientWaker {
                 var _ = entry.wait.session().connection().schedule(() -> waits.retry(queue), 1);
                 return;
             }
-            if (!entry.wait.defer(queue) && !serve(entry.wait, queue, nowMs)) {
+            boolean isDeferred = !held.isPatient() && entry.wait.defer(queue);
+            if (!isDeferred && !serve(entry.wait, queue, nowMs)) {
                 return;
             }
         }

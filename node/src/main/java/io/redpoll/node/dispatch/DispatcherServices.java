@@ -82,7 +82,7 @@ final class DispatcherServices implements DispatchControl {
         try {
             dispatcher.makeRoom(grows, session);
         } catch (CommandException e) {
-            if (e != CommandException.OUT_OF_MEMORY) {
+            if (Route.isHeldBack(e)) {
                 throw e;
             }
             discard(session);

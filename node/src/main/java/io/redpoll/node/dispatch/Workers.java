@@ -231,6 +231,9 @@ final class Workers implements AutoCloseable {
         /// Whether the command has begun to wait for keys. That wait sends the reply.
         private boolean isBlocked;
 
+        /// The error with which the command must end if it blocks; null if there is none.
+        private volatile @Nullable CommandException interruption;
+
         /// @param atEnd completes the command before its session continues
         Turn(Session session, Dispatcher dispatcher, int requestBytes, Runnable atEnd) {
             this.session = session;
@@ -251,6 +254,15 @@ final class Workers implements AutoCloseable {
             limitAbandoned();
         }
 
+        /// A command that is running cannot be ended. If the node's role has changed, it must not block afterwards.
+        @Override
+        public boolean unblock(@Nullable CommandException error) {
+            if (error == CommandException.UNBLOCKED) {
+                interruption = error;
+            }
+            return false;
+        }
+
         @Override
         public Dispatcher dispatcher() {
             return dispatcher;
@@ -261,6 +273,10 @@ final class Workers implements AutoCloseable {
             isBlocked = !isCancelled;
             if (isBlocked) {
                 session.awaitNext(wait);
+                var error = interruption;
+                if (error != null) {
+                    wait.unblock(error);
+                }
             }
             return isBlocked;
         }

@@ -272,8 +272,8 @@ public final class Keyspace {
         return expiryAlarm.sleepUntil(earliest) ? earliest : 0;
     }
 
-    /// Whether the access's last [#expireCycle(Access, long)] left fields that were due. If so, the next cycle should
-    /// follow soon, after a pause in which other threads can get the slot's lock.
+    /// Whether the access's last [#expireCycle(Access, long)] left keys or fields that were due. If so, the next
+    /// cycle should follow soon, after a pause in which other threads can get the slot's lock.
     public boolean isBehind(Access access) {
         return access.expiry().isBehind();
     }
