@@ -82,6 +82,8 @@ final class BlockedClientWaker {
     /// Whether the held locks were taken while clients could write.
     private boolean mayWrite;
 
+    private boolean mayDefer = true;
+
     BlockedClientWaker(
             DispatchContext shared,
             DispatchControl control,
@@ -122,14 +124,18 @@ final class BlockedClientWaker {
         pointAt(queue);
         for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
             if (entry.wait.awaited().type() == Type.STREAM && streamReplyNs > STREAM_REPLY_NS_MAX) {
-                var _ = entry.wait.session().connection().schedule(() -> waits.retry(queue), 1);
+                retrySoon(entry.wait, queue);
                 return;
             }
-            boolean isDeferred = !held.isPatient() && entry.wait.defer(queue);
+            boolean isDeferred = mayDefer && entry.wait.defer(queue);
             if (!isDeferred && !serve(entry.wait, queue, nowMs)) {
                 return;
             }
         }
+    }
+
+    private void retrySoon(KeyWait wait, KeyWaits.Queue queue) {
+        var _ = wait.session().connection().schedule(() -> waits.retry(queue), 1);
     }
 
     private void resume() {
@@ -197,6 +203,12 @@ final class BlockedClientWaker {
         }
     }
 
+    /// For the thread that serves slow clients: if it [deferred][KeyWait#defer] one, the event loop would hand it
+    /// back.
+    void neverDefer() {
+        mayDefer = false;
+    }
+
     /// See [DispatchControl#stepsOnLoopMax()].
     long stepsOnLoopMax() {
         return isServing ? STEPS_ON_LOOP_MAX : Call.STEPS_ON_LOOP_MAX;
@@ -225,7 +237,7 @@ final class BlockedClientWaker {
     /// Releases the held locks and takes the locks that a blocked client's command needs.
     ///
     /// @return false, with no lock held, if the clients of this key cannot be served now: they are served when the
-    ///     slow command that holds a lock ends
+    ///     slow command that holds a lock ends, or soon if another command holds it
     private boolean hold(KeyWait wait, KeyWaits.Queue queue) {
         held.begin();
         held.add(key.slot());
@@ -233,10 +245,9 @@ final class BlockedClientWaker {
             held.add(slot);
         }
         if (!held.tryLockAdded()) {
-            if (held.isAwaitingSlowCommand()) {
-                longCommands.whenOneEnds(waits.postpone(queue));
-            } else {
-                waits.retry(queue);
+            longCommands.whenOneEnds(waits.postpone(queue));
+            if (!held.isAwaitingSlowCommand()) {
+                retrySoon(wait, queue);
             }
             return false;
         }

@@ -113,6 +113,7 @@ public final class OffloadedSession {
 
     /// Serves the clients that are blocked on a key.
     void serve(KeyWaits.Queue queue) {
+        dispatcher.waker().neverDefer();
         dispatcher.retry(queue, null);
         dispatcher.releaseCachedBlocks();
     }

@@ -226,6 +226,22 @@ class KeyWaitsTest {
     }
 
     @Test
+    void blockedClientDoesNotWaitForASlowCommandThatHoldsNoneOfItsLocks() {
+        var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
+        var blocked = loop.client(dispatch);
+        blocked.ask("BLMOVE foo bar LEFT LEFT 0");
+        var slow = dispatch.longCommands().begin(false);
+        int slot = Slice.of("bar").slot();
+        keyspace.locks().lock(slot);
+        loop.client(dispatch).ask("LPUSH foo x");
+        assertEquals(0, loop.pendingTasks(), "the event loop must not spin");
+        keyspace.locks().unlock(slot);
+        loop.turnLater();
+        assertEquals("$1\r\nx", blocked.heard());
+        slow.end();
+    }
+
+    @Test
     void whoHasGoneIsForgotten() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var waiting = loop.client(dispatch);

@@ -19,6 +19,8 @@ import java.util.concurrent.Future;
 final class ManualLoop {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
+    private final Queue<Runnable> scheduled = new ConcurrentLinkedQueue<>();
+
     Client client(DispatchContext dispatch) {
         return new Client(dispatch.dispatcher());
     }
@@ -32,6 +34,14 @@ final class ManualLoop {
         for (var task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
         }
+    }
+
+    /// Like [#turn()], after the delays of all tasks that have been scheduled so far.
+    void turnLater() {
+        for (var task = scheduled.poll(); task != null; task = scheduled.poll()) {
+            tasks.add(task);
+        }
+        turn();
     }
 
     final class Client extends DiscardingConnection {
@@ -113,7 +123,13 @@ final class ManualLoop {
 
         @Override
         public Future<?> schedule(Runnable task, long delayMs) {
-            return new CompletableFuture<>();
+            var future = new CompletableFuture<>();
+            scheduled.add(() -> {
+                if (!future.isCancelled()) {
+                    task.run();
+                }
+            });
+            return future;
         }
     }
 }
