@@ -20,6 +20,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Three sentinels monitor a master and its replica outside a cluster.
 @Tag("slow")
@@ -162,16 +164,31 @@ class MonitoredMasterTest {
         assertTrue(replica.epoch() < 1_000, "epoch " + replica.epoch());
     }
 
-    @Test
-    void restartedMasterIsNotElectedWithoutTheReplicasThatItHasRefused() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void restartedMasterIsNotElectedWithoutTheReplicasThatItHasRefused(boolean isReplicaMonitored) throws Exception {
         master.write(100);
         replica.followAlone(master);
         master.awaitElection(replica);
 
-        monitor();
+        sentinels.propose(monitoring(isReplicaMonitored ? replicaPort : masterPort, false));
 
         Await.until("one leads", () -> master.leads() || replica.leads());
         assertTrue(replica.leads());
+    }
+
+    @Test
+    void refusedReplicaThatIsDownIsKnownTogetherWithItsMaster() throws Exception {
+        master.awaitElection(replica);
+        replica.kill();
+
+        monitor();
+
+        Await.until(
+                "the master is known",
+                () -> sentinels.shard("mymaster").master().getId().equals(master.id()));
+        assertEquals(
+                List.of(master.id(), replica.id()), sentinels.shard("mymaster").nodeIds());
     }
 
     /// Otherwise the replica's data would replace that of the master.

@@ -2,12 +2,14 @@ package io.redpoll.node.replication;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.netty.channel.SingleThreadEventLoop;
+import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.consensus.Feed;
 import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.consensus.LeaderCheck;
 import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.node.consensus.ShardRole;
+import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.LeaderMessage;
 import io.redpoll.proto.rpc.NodeEntry;
@@ -78,16 +80,20 @@ final class FeedAdmission {
         if (upstream() != null) {
             return null;
         }
-        noteRefused(host, hello.getPort());
+        noteRefused(hello, host);
         return refusal(whyNoUpstream(following, hello, host));
     }
 
-    private synchronized void noteRefused(String host, int port) {
-        if (host.length() <= HOST_LENGTH_MAX) {
+    private synchronized void noteRefused(Hello hello, String host) {
+        if (hello.getShardId().equals(identity.shardId())
+                && Ids.isValid(hello.getNodeId())
+                && host.length() <= HOST_LENGTH_MAX
+                && HostAndPort.isValid(host, hello.getPort())) {
             refused.addLast(NodeEntry.newBuilder()
+                    .setId(hello.getNodeId())
                     .setHost(host)
-                    .setPort(port)
-                    .setPeerPort(port)
+                    .setPort(hello.getPort())
+                    .setPeerPort(hello.getPort())
                     .build());
         }
         if (refused.size() > REFUSED_MAX) {
@@ -95,7 +101,7 @@ final class FeedAdmission {
         }
     }
 
-    /// The addresses of the last followers that this node could not serve.
+    /// The IDs and addresses of the last followers of this shard that this node could not serve.
     synchronized List<NodeEntry> refused() {
         return List.copyOf(refused);
     }

@@ -337,10 +337,6 @@ public final class ShardMember implements AutoCloseable {
         return withoutLeader().isEmpty() ? List.of() : admission.refused();
     }
 
-    long linkDownMs() {
-        return checks.linkDownMs();
-    }
-
     /// The status without the number of keys, which takes longer to count.
     StatusReply.Builder status() {
         boolean leading = role.isLeading();
@@ -362,6 +358,7 @@ public final class ShardMember implements AutoCloseable {
                 .setPort(self.port())
                 .setPeerPort(self.peerPort())
                 .setCaughtUp(master.isCaughtUp())
+                .setLinkDownMs(checks.linkDownMs())
                 .setClusterEnabled(data.state().isClusterEnabled())
                 .setLinkUp(following != null && following.link() == Follower.Link.CONNECTED)
                 .setStrictReplicas(leading ? agreement.replicas() : 0)

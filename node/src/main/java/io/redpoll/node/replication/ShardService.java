@@ -120,7 +120,6 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
                 }
                 if (call.isReady()) { // otherwise the caller has many unread replies
                     stream.send(member.status()
-                            .setLinkDownMs(member.linkDownMs())
                             .setFailoverRefusal(refusal == null ? "" : refusal)
                             .build());
                 }

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// Finds the id and the replicas of a monitored master, for which `sentinel monitor` has only an address: the replicas
 /// are listed in the master's INFO.
@@ -31,7 +32,6 @@ import java.util.regex.Pattern;
 final class ReplicaDiscovery {
     private static final int ANSWER_MS_MAX = 1_000;
     private static final int REPLICAS_MAX = 256;
-    private static final int REFUSED_MAX = 16;
     private static final int WARNINGS_MAX = 4096;
 
     /// By this time after its start, a master has heard from the replicas that are running.
@@ -94,44 +94,53 @@ final class ReplicaDiscovery {
             return;
         }
         var status = observation.status();
-        if (isLastLeader(status) && status.getRole() != Role.LEADER && !status.getCaughtUp()) {
-            if (status.getLinkDownMs() >= REPLICAS_RETRY_MS_MAX) {
-                learnWithReplicas(shard, shard.master());
+        if (mayHaveLostWrites(status)) {
+            var master = status(shard, shard.master()).filter(ReplicaDiscovery::isLastLeader);
+            if (master.isPresent()) {
+                learnMaster(shard, shard.master(), master.get(), Stream.empty());
             }
         } else if (isLastLeader(status) || (isNew(status) && isMasterNew(shard))) {
             learn(shard, shard.master().toBuilder().setId(status.getNodeId()).build());
         } else if (!isNew(status)) {
-            learnMasterOf(shard);
+            learnMasterOf(shard, status.getNodeId());
         }
     }
 
-    /// Learns a master that may have lost writes in a restart. Its replicas must take part in the election, but it
-    /// lists none in its INFO, because it refuses them until then.
-    private void learnWithReplicas(Shard shard, NodeEntry address) throws IOException {
-        var master =
-                status(shard, address).filter(ReplicaDiscovery::isLastLeader).orElse(null);
-        if (master == null) {
-            return;
-        }
+    /// Whether a restarted master waits for an election in which its replicas must take part.
+    private static boolean mayHaveLostWrites(StatusReply status) {
+        return isLastLeader(status) && status.getRole() != Role.LEADER && !status.getCaughtUp();
+    }
+
+    /// Replaces the node of `sentinel monitor` by a master. If that may have lost writes, its replicas are added at
+    /// once. It lists none in its INFO, because it refuses them until it is elected.
+    ///
+    /// @param known replicas that the master may not have heard from
+    /// @return whether the master is monitored now
+    private boolean learnMaster(Shard shard, NodeEntry address, StatusReply master, Stream<NodeEntry> known)
+            throws IOException {
         var replicas = new LinkedHashMap<String, NodeEntry>();
-        for (var refused :
-                master.getRefusedReplicasList().stream().limit(REFUSED_MAX).toList()) {
-            var candidate = at(refused.getHost(), refused.getPort());
-            status(shard, candidate)
-                    .filter(status -> status.getShardId().equals(master.getShardId()))
-                    .filter(status -> !status.getNodeId().equals(master.getNodeId()))
-                    .map(status ->
-                            candidate.toBuilder().setId(status.getNodeId()).build())
+        if (mayHaveLostWrites(master)) {
+            if (master.getLinkDownMs() < REPLICAS_RETRY_MS_MAX) {
+                return false;
+            }
+            var shards = group.state().shards();
+            var refused = master.getRefusedReplicasList().stream()
+                    .limit(REPLICAS_MAX)
+                    .map(replica -> at(replica.getHost(), replica.getPort()).toBuilder()
+                            .setId(replica.getId())
+                            .build());
+            Stream.concat(refused, known)
                     .filter(replica ->
-                            group.state().shards().stream().noneMatch(other -> isImpostor(replica, shard, other)))
-                    .ifPresent(replica -> replicas.putIfAbsent(replica.getId(), replica));
+                            !replica.getId().isEmpty() && !replica.getId().equals(master.getNodeId()))
+                    .filter(replica -> shards.stream().noneMatch(other -> isImpostor(replica, shard, other)))
+                    .forEach(replica -> replicas.put(replica.getId(), replica));
         }
-        group.propose(ControlEntry.newBuilder()
-                .setLearn(Learn.newBuilder()
-                        .setShard(shard.name())
+        return propose(
+                shard,
+                Learn.newBuilder()
                         .setNode(address.toBuilder().setId(master.getNodeId()))
                         .addAllReplicas(replicas.values())
-                        .setReplacesSeed(true)));
+                        .setReplacesSeed(true));
     }
 
     /// Whether a node leads, or led until it was restarted and is now waiting for an election.
@@ -139,7 +148,7 @@ final class ReplicaDiscovery {
         return status.getRole() == Role.LEADER || status.getLeaderId().equals(status.getNodeId());
     }
 
-    private void learnMasterOf(Shard shard) throws IOException {
+    private void learnMasterOf(Shard shard, String replicaId) throws IOException {
         var replica = shard.master();
         var text = shard.name() + ": " + replica.getHost() + ":" + replica.getPort() + " is a replica";
         var address = masterOf(replica);
@@ -153,13 +162,11 @@ final class ReplicaDiscovery {
             }
             return;
         }
-        var master = address.get().toBuilder().setId(status.get().getNodeId()).build();
-        events.note(text + " of " + master.getHost() + ":" + master.getPort() + ", which is monitored instead");
-        group.propose(ControlEntry.newBuilder()
-                .setLearn(Learn.newBuilder()
-                        .setShard(shard.name())
-                        .setNode(master)
-                        .setReplacesSeed(true)));
+        var master = address.get();
+        var known = Stream.of(replica.toBuilder().setId(replicaId).build());
+        if (learnMaster(shard, master, status.get(), known)) {
+            events.note(text + " of " + master.getHost() + ":" + master.getPort() + ", which is monitored instead");
+        }
     }
 
     private Optional<StatusReply> status(Shard shard, NodeEntry address) {
@@ -284,18 +291,23 @@ final class ReplicaDiscovery {
 
     private void learn(Shard shard, NodeEntry node) throws IOException {
         boolean isNew = shard.node(node.getId()).isEmpty();
-        var outcome = group.propose(ControlEntry.newBuilder()
-                .setLearn(Learn.newBuilder().setShard(shard.name()).setNode(node)));
-        if (!outcome.getAccepted() && isNewWarning(shard.name() + outcome.getReason())) {
-            events.warn(shard.name() + ": cannot monitor " + node.getHost() + ":" + node.getPort() + ": "
-                    + outcome.getReason());
-        }
-        if (outcome.getAccepted() && isNew) {
+        if (propose(shard, Learn.newBuilder().setNode(node)) && isNew) {
             Optional.of(group.state())
                     .flatMap(state -> state.shard(shard.name()))
                     .ifPresent(now -> events.note(now.name() + " has node " + node.getHost() + ":" + node.getPort()
                             + ", id " + node.getId()));
         }
+    }
+
+    /// @return whether the group has accepted it
+    private boolean propose(Shard shard, Learn.Builder learn) throws IOException {
+        var outcome = group.propose(ControlEntry.newBuilder().setLearn(learn.setShard(shard.name())));
+        if (!outcome.getAccepted() && isNewWarning(shard.name() + outcome.getReason())) {
+            var node = learn.getNode();
+            events.warn(shard.name() + ": cannot monitor " + node.getHost() + ":" + node.getPort() + ": "
+                    + outcome.getReason());
+        }
+        return outcome.getAccepted();
     }
 
     private static NodeEntry at(String host, int port) {
