@@ -104,8 +104,8 @@ public final class KeyMigrator implements AutoCloseable {
         /// Whether the other server has a copy.
         boolean accepted;
 
-        /// Whether the other server may have a copy although it has not said so: its reply is missing, or it has
-        /// refused to delete the copy.
+        /// Whether the other server may have a copy although it has not said so: its reply is missing, or the
+        /// copy could not be deleted.
         boolean isUnconfirmed;
 
         Item(byte[] key) {
@@ -127,13 +127,17 @@ public final class KeyMigrator implements AutoCloseable {
         /// The keys that stay in transit after their group has ended.
         final List<byte[]> inDoubt = new ArrayList<>();
 
+        /// See [ServingState#leadership()]; as it was when the migration began.
+        final long leadership;
+
         int done;
         boolean moved;
 
         @Nullable
         String error;
 
-        Progress(List<byte[]> keys) {
+        Progress(List<byte[]> keys, long leadership) {
+            this.leadership = leadership;
             items = keys.stream().map(Item::new).toList();
         }
     }
@@ -184,7 +188,7 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     private Outcome run(MigrateOptions wanted, InternalClient client) throws Refused, InterruptedException {
-        var progress = new Progress(wanted.keys());
+        var progress = new Progress(wanted.keys(), dispatch.state().leadership());
         var kept = idle.remove(wanted.target());
         if (kept != null) {
             idleHeap.release(MigrationTarget.HEAP_BYTES);
@@ -278,14 +282,17 @@ public final class KeyMigrator implements AutoCloseable {
             var left = progress.items.subList(progress.done, end);
             for (int attempt = 1; ; attempt++) {
                 progress.moved |= left.stream().anyMatch(item -> item.payload != null);
-                var refused = send(wanted, target, left);
+                var refused = send(wanted, target, left, progress);
                 progress.error = progress.error == null ? refused : progress.error;
                 left = left.stream().filter(item -> item.accepted).toList();
                 if (wanted.copy() || left.isEmpty() || delete(client, wanted, left)) {
                     break;
                 }
+                if (mayBeReplaced(progress)) { // another attempt could overwrite newer values
+                    throw new Refused("TRYAGAIN The master may have changed during the migration");
+                }
                 if (attempt == ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
-                    deleteCopies(target, left);
+                    deleteCopies(target, left, progress);
                     throw new SocketTimeoutException("the keys change faster than they can be sent");
                 }
                 progress.items.subList(progress.done, end).forEach(Item::release);
@@ -298,7 +305,7 @@ public final class KeyMigrator implements AutoCloseable {
             isComplete = true;
         } catch (Refused e) {
             progress.items.subList(progress.done, end).forEach(Item::release); // the target may stall
-            deleteCopies(target, progress.items.subList(progress.done, end));
+            deleteCopies(target, progress.items.subList(progress.done, end), progress);
             throw e;
         } finally {
             for (var item : progress.items.subList(progress.done, end)) {
@@ -382,7 +389,8 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Sends the keys that exist. Copies that were sent before are deleted if the key does not exist any more or if the
     /// other server refuses its new value.
-    private @Nullable String send(MigrateOptions wanted, MigrationTarget target, List<Item> items) throws IOException {
+    private @Nullable String send(MigrateOptions wanted, MigrationTarget target, List<Item> items, Progress progress)
+            throws IOException {
         for (var item : items) {
             if (item.payload != null) {
                 item.isUnconfirmed = true;
@@ -401,13 +409,21 @@ public final class KeyMigrator implements AutoCloseable {
                 old.add(item);
             }
         }
-        var refused = deleteCopies(target, old);
+        var refused = deleteCopies(target, old, progress);
         return error == null ? refused : error;
     }
 
     /// Deletes the copies on the other server, because this node keeps the keys or because they no longer exist.
-    private @Nullable String deleteCopies(MigrationTarget target, List<Item> items) throws IOException {
+    private @Nullable String deleteCopies(MigrationTarget target, List<Item> items, Progress progress)
+            throws IOException {
         var copies = items.stream().filter(item -> item.accepted).toList();
+        if (mayBeReplaced(progress)) {
+            for (var item : copies) {
+                item.accepted = false;
+                item.isUnconfirmed = true;
+            }
+            return null;
+        }
         boolean isCluster = dispatch.state().is(ServingState.CLUSTER);
         for (var item : copies) {
             if (isCluster) {
@@ -426,6 +442,14 @@ public final class KeyMigrator implements AutoCloseable {
             item.accepted = false;
         }
         return error;
+    }
+
+    /// Whether another master may have moved the same keys since the migration began. The other server then has the
+    /// only copies.
+    private boolean mayBeReplaced(Progress progress) {
+        var state = dispatch.state();
+        return state.leadership() != progress.leadership
+                || state.is(ServingState.FOLLOWER | ServingState.CUT_OFF | ServingState.NO_QUORUM);
     }
 
     private void restore(MigrateOptions wanted, Item item, ByteBuf payload, MigrationTarget target) throws IOException {

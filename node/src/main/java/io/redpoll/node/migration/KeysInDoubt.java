@@ -110,12 +110,18 @@ final class KeysInDoubt implements AutoCloseable {
 
     /// Returns why the copies may still exist; empty if they are deleted.
     private String delete(NodeEntry target, SlotMove move, List<byte[]> keys) throws InterruptedException {
+        var slots = dispatch.state().slots();
+        var source = slots.shard(move.getSource());
+        if (source == null || !slots.isMaster()) {
+            return "this node is no longer the master";
+        }
         var channel = peers.to(target).build();
         try {
             var reply = SlotReceiverGrpc.newFutureStub(channel)
                     .deleteCopies(DeleteCopiesRequest.newBuilder()
                             .setSlot(move.getSlot())
                             .setMoveBegan(move.getBegan())
+                            .setSourceEpoch(source.getEpoch())
                             .addAllKeys(keys.stream().map(ByteString::copyFrom).toList())
                             .build());
             while (isTarget(target, move)) {

@@ -129,6 +129,10 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         if (move == null || move.getBegan() != request.getMoveBegan() || !slots.isArriving(move.getSlot())) {
             return "the slot is not moving to this node";
         }
+        var source = slots.shard(move.getSource());
+        if (source != null && source.getEpoch() > request.getSourceEpoch()) {
+            return "the source has a newer master";
+        }
         try (var client = new InternalClient(dispatch)) {
             client.text().array(1 + request.getKeysCount());
             client.text().bulk("UNLINK");

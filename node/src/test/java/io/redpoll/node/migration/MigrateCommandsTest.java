@@ -331,4 +331,21 @@ class MigrateCommandsTest {
         }
         assertEquals("+OK", here.ask(command));
     }
+
+    /// Its successor may have moved the same key, so that the other server has the only copy.
+    @Test
+    void formerMasterDoesNotDeleteTheKeyOnTheOtherServer() throws IOException {
+        here.ask("SET k v");
+        try (var operator = new RespClient(node.port());
+                var relay = new Relay(other.port(), () -> {
+                    if (there.ask("EXISTS k").equals(":1")) {
+                        operator.ask("REPLICAOF 127.0.0.1 1");
+                    }
+                })) {
+            var reply = here.ask("MIGRATE 127.0.0.1 " + relay.port() + " k 0 5000 AUTH secret");
+
+            assertTrue(reply.startsWith("-READONLY"), reply);
+        }
+        assertEquals("$v", there.ask("GET k"));
+    }
 }
