@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 /// Each client is served under the lock of the key's slot, which has been held since the change. If a command needs
 /// another slot as well (BLMOVE to another list, with cluster mode off), the thread releases its locks and takes all
 /// the needed locks in order. If a slow command holds one of them, the clients of that key are served when the slow
-/// command ends. If serving a client is slow itself, a worker thread serves it and those behind it. The command
+/// command ends. If serving one client or many is slow itself, a worker thread serves the rest. The command
 /// that changed the key never waits for blocked clients and never fails because of them.
 final class BlockedClientWaker {
     /// Above this size of the replies on their way to event loops, another one needs room among the clients'
@@ -49,6 +49,12 @@ final class BlockedClientWaker {
 
     /// More than for other commands, because a client that is served later may lose its element to a third one.
     private static final long STEPS_ON_LOOP_MAX = 10 * Call.STEPS_ON_LOOP_MAX;
+
+    /// After this time, a worker thread serves the remaining clients.
+    static final long ON_LOOP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /// This many are served first in any case, so that a pause of the process seldom changes who gets an element.
+    static final int ON_LOOP_CLIENTS_MIN = 16;
 
     private final KeyWaits waits;
     private final Workers workers;
@@ -84,6 +90,11 @@ final class BlockedClientWaker {
 
     private boolean mayDefer = true;
 
+    /// When [#serve(long)] began, and how many clients it has tried since.
+    private long roundBeganNs;
+
+    private int triedCount;
+
     BlockedClientWaker(
             DispatchContext shared,
             DispatchControl control,
@@ -113,6 +124,8 @@ final class BlockedClientWaker {
     /// that made the keys ready, or no locks. On return, it may hold other locks.
     void serve(long nowMs) {
         mayWrite = !state.is(ServingState.FOLLOWER | ServingState.LOADING);
+        roundBeganNs = System.nanoTime();
+        triedCount = 0;
         resume();
         for (var queue = ready.poll(); queue != null; queue = ready.poll()) {
             serveClients(queue, nowMs);
@@ -125,6 +138,12 @@ final class BlockedClientWaker {
         for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
             if (entry.wait.awaited().type() == Type.STREAM && streamReplyNs > STREAM_REPLY_NS_MAX) {
                 retrySoon(entry.wait, queue);
+                return;
+            }
+            if (++triedCount > ON_LOOP_CLIENTS_MIN
+                    && !held.isPatient()
+                    && System.nanoTime() - roundBeganNs > ON_LOOP_NS_MAX) {
+                workers.serve(queue);
                 return;
             }
             boolean isDeferred = mayDefer && entry.wait.defer(queue);

@@ -131,7 +131,7 @@ public final class Dispatcher implements Runner {
         this.router = new Router(state, held, moving, shared.keysInTransit());
         this.memory = new MemoryBackPressure(keyspace.evictionLimit());
         this.ready = new ReadyKeys(shared.keyWaits());
-        this.execution = new Execution(shared, access, recorder, notifier, ready, counters);
+        this.execution = new Execution(shared, access, held, recorder, notifier, ready, counters);
         this.watchedKeys = new SessionWatches(state, shared.watches(), access, held);
         this.transactions = new TransactionDispatcher(this, shared, access, held, recorder, timer, watchedKeys, moving);
         this.control = new DispatcherServices(

@@ -45,6 +45,7 @@ final class Execution implements KeyChangeListener {
     private final ServingState state;
     private final Keyspace keyspace;
     private final Access access;
+    private final HeldSlots held;
     private final CommandJournaller recorder;
     private final ChangeNotifier notifier;
     private final Notifications notifications;
@@ -67,6 +68,7 @@ final class Execution implements KeyChangeListener {
     Execution(
             DispatchContext shared,
             Access access,
+            HeldSlots held,
             CommandJournaller recorder,
             ChangeNotifier notifier,
             ReadyKeys ready,
@@ -74,6 +76,7 @@ final class Execution implements KeyChangeListener {
         this.state = shared.state();
         this.keyspace = shared.keyspace();
         this.access = access;
+        this.held = held;
         this.recorder = recorder;
         this.notifier = notifier;
         this.notifications = shared.notifications();
@@ -235,8 +238,12 @@ final class Execution implements KeyChangeListener {
         call.command().findKeys(call, positions);
         long steps = 0;
         for (int i = 0; i < positions.count(); i++) {
-            steps += access.keys().extentForSnapshot(call.at(positions.at(i)));
-            call.expect(steps);
+            var key = call.at(positions.at(i));
+            // A blocked client is served without the locks of its other keys.
+            if (!call.command().has(Flag.BLOCKING) || held.holds(key.slot())) {
+                steps += access.keys().extentForSnapshot(key);
+                call.expect(steps);
+            }
         }
     }
 

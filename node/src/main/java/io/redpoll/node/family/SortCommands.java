@@ -253,8 +253,11 @@ public final class SortCommands implements Family {
         if (alpha && by == null) {
             return; // sorted by the elements themselves
         }
+        long bytes = 0;
         for (int i = 0; i < rows.count(); i++) {
             var text = by == null ? rows.element(i) : by.valueFor(call, rows, i);
+            bytes += text == null ? 0 : text.length();
+            call.expectBytes(bytes);
             if (alpha) {
                 rows.text(i, text);
             } else {

@@ -1,11 +1,13 @@
 package io.redpoll.node.dispatch;
 
+import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
@@ -14,6 +16,7 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.ListCommands;
+import io.redpoll.node.family.SortCommands;
 import io.redpoll.node.family.StreamCommands;
 import io.redpoll.node.family.StreamGroupCommands;
 import io.redpoll.node.family.StreamPendingCommands;
@@ -26,6 +29,7 @@ import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
 import io.redpoll.node.store.SnapshotSink;
+import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespCommands;
@@ -35,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +71,7 @@ class UnderestimatedWorkTest {
                 new StringCommands(() -> 512 << 20),
                 new ListCommands(),
                 new BlockingListCommands(),
+                new SortCommands(() -> false),
                 new StreamCommands(),
                 new StreamReadCommands(),
                 new StreamGroupCommands(),
@@ -210,6 +216,45 @@ class UnderestimatedWorkTest {
         assertTrue(snapshot.run());
     }
 
+    /// Its other keys are not locked, so it must not even look at their size.
+    @Test
+    void blockedClientIsServedAtOnceIfOnlyItsOtherKeyIsLarge() {
+        var producer = loop.client(dispatch);
+        var consumer = loop.client(dispatch);
+        consumer.ask("BLPOP jobs large 0");
+        apply("SETRANGE large 80000000 x");
+        var snapshot = beginSnapshot();
+
+        producer.ask("RPUSH jobs a");
+
+        assertEquals(":0", producer.ask("LLEN jobs"));
+        assertEquals("*2\r\n$4\r\njobs\r\n$1\r\na", consumer.awaitReply());
+        assertTrue(snapshot.run());
+    }
+
+    @Test
+    void sortByLargeValuesMovesToAWorker() {
+        apply("RPUSH list" + " 1".repeat(10), "SETRANGE weight1 4000000 x");
+        var client = loop.client(dispatch);
+        client.allowWorkers();
+
+        assertEquals("", client.ask("SORT list BY weight* ALPHA LIMIT 0 1"));
+        assertEquals("*1\r\n$1\r\n1", client.awaitReply());
+    }
+
+    @Test
+    void workerServesTheRestOfManyBlockedClients() {
+        var clients = Stream.generate(() -> loop.client(dispatch))
+                .limit(BlockedClientWaker.ON_LOOP_CLIENTS_MIN + 1)
+                .toList();
+        clients.forEach(client -> client.ask("SLOWWAIT k"));
+
+        loop.client(dispatch).ask("SET k v");
+
+        assertEquals("$5\r\nwaker", clients.getLast().awaitReply());
+        assertTrue(clients.getFirst().heard().endsWith(Thread.currentThread().getName()));
+    }
+
     @Test
     void expiryReleasesASlotBetweenTheCopiesForASnapshot() {
         for (int i = 0; i < 10; i++) {
@@ -303,12 +348,30 @@ class UnderestimatedWorkTest {
                 .since("1.0.0", "O(1)")
                 .by(this::slow);
 
-        void slow(Call call) {
-            call.expect(call.longAt(2));
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command slowWait = reads("slowwait key")
+                .does("Waits for a string, and replies with the name of the thread that serves it.")
+                .since("1.0.0", "O(1)")
+                .by(this::slowWait);
+
+        void slowWait(Call call) {
+            call.control().await(call, new AwaitedKeys(1, 1, Type.STRING, 0, false, null, (retry, _) -> {
+                work(BlockedClientWaker.ON_LOOP_NS_MAX / BlockedClientWaker.ON_LOOP_CLIENTS_MIN);
+                retry.reply().bulk(Thread.currentThread().getName());
+                return true;
+            }));
+        }
+
+        private static void work(long ns) {
             long beganNs = System.nanoTime();
-            while (System.nanoTime() - beganNs <= TransactionDispatcher.ON_LOOP_NS_MAX) {
+            while (System.nanoTime() - beganNs <= ns) {
                 Thread.onSpinWait();
             }
+        }
+
+        void slow(Call call) {
+            call.expect(call.longAt(2));
+            work(TransactionDispatcher.ON_LOOP_NS_MAX);
             wasKnown.add(keyspace.locks().isHeldForLong(call.at(1).slot()));
             call.reply().ok();
         }
