@@ -332,9 +332,17 @@ public final class ShardMember implements AutoCloseable {
         return following == null ? "" : following.linkError();
     }
 
-    /// Empty unless this node waits for an election.
+    /// Whether this node was the last master that it knows of, and waits for an election.
+    boolean awaitsElection() {
+        return !withoutLeader().isEmpty();
+    }
+
     List<NodeEntry> refusedReplicas() {
-        return withoutLeader().isEmpty() ? List.of() : admission.refused();
+        return admission.refused();
+    }
+
+    long linkDownMs() {
+        return checks.linkDownMs();
     }
 
     /// The status without the number of keys, which takes longer to count.
@@ -358,7 +366,6 @@ public final class ShardMember implements AutoCloseable {
                 .setPort(self.port())
                 .setPeerPort(self.peerPort())
                 .setCaughtUp(master.isCaughtUp())
-                .setLinkDownMs(checks.linkDownMs())
                 .setClusterEnabled(data.state().isClusterEnabled())
                 .setLinkUp(following != null && following.link() == Follower.Link.CONNECTED)
                 .setStrictReplicas(leading ? agreement.replicas() : 0)

@@ -83,8 +83,10 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
                     .setUndoneBytes(data.recovery().undoneBytes())
                     .setUndoneFile(data.recovery().undoneFile())
                     .setCutOff(data.state().is(ServingState.CUT_OFF))
-                    .setLinkError(member.linkError())
-                    .addAllRefusedReplicas(member.refusedReplicas());
+                    .setLinkError(member.linkError());
+            if (member.awaitsElection()) {
+                status.addAllRefusedReplicas(member.refusedReplicas()).setLinkDownMs(member.linkDownMs());
+            }
             if (control != null) {
                 var self = control.self();
                 status.setTlsPort(self.getTlsPort())
@@ -120,6 +122,7 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
                 }
                 if (call.isReady()) { // otherwise the caller has many unread replies
                     stream.send(member.status()
+                            .setLinkDownMs(member.linkDownMs())
                             .setFailoverRefusal(refusal == null ? "" : refusal)
                             .build());
                 }
