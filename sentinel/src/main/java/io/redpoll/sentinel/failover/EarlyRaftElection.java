@@ -1,31 +1,54 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /// Replaces the sentinels' Raft leader without waiting for the election timeout, if it has crashed. It often does so
 /// together with a master, because the sentinels run inside nodes or on their machines.
 ///
 /// Only the first running member starts the election, so that the votes are not split, and it does so once in each
-/// term. If the election fails, the usual timeout applies. Used by the event loop.
+/// term. If the election fails, the usual timeout applies.
+///
+/// The leader also replaces itself if it does not reach a node that the others reach, because it could neither give
+/// that node a lease nor promote it. Used by the event loop.
 final class EarlyRaftElection {
+    /// Each sentinel may be cut off from another node.
+    private static final long RESIGNATION_PAUSE_NS = TimeUnit.MINUTES.toNanos(1);
+
     private final ControlGroup group;
     private final Health health;
     private final Events events;
+    private final MonotonicClock clock;
+    private long resignedAtNs;
     private long triedInTerm = -1;
 
     /// The last term whose leader did not count as crashed. A sentinel that was restarted may be elected before this
     /// one knows that it runs again.
     private long aliveInTerm = -1;
 
-    EarlyRaftElection(ControlGroup group, Health health, Events events) {
+    EarlyRaftElection(ControlGroup group, Health health, Events events, MonotonicClock clock) {
         this.group = group;
         this.health = health;
         this.events = events;
+        this.clock = clock;
+        this.resignedAtNs = clock.nowNs() - RESIGNATION_PAUSE_NS;
+    }
+
+    /// Called while this sentinel leads. Never blocks.
+    void resignIfCutOff() {
+        if (clock.nowNs() - resignedAtNs < RESIGNATION_PAUSE_NS) {
+            return;
+        }
+        health.downOnlyHere().ifPresent(node -> {
+            resignedAtNs = clock.nowNs();
+            replace(group.self(), "does not reach " + node.getHost() + ":" + node.getPort());
+        });
     }
 
     /// Called while this sentinel does not lead. Never blocks.
@@ -47,7 +70,7 @@ final class EarlyRaftElection {
         }
         if ((isUrgent || term == aliveInTerm) && term != triedInTerm && isFirstExcept(crashed)) {
             triedInTerm = term;
-            Thread.ofVirtual().name("election").start(() -> replace(leader));
+            replace(leader, "has crashed");
         }
         return isUrgent;
     }
@@ -59,13 +82,15 @@ final class EarlyRaftElection {
                 .anyMatch(group.self()::equals);
     }
 
-    private void replace(Member leader) {
-        try {
-            group.startElection(leader)
-                    .ifPresent(candidate ->
-                            events.note("the sentinels' leader " + leader + " has crashed, electing " + candidate));
-        } catch (IOException closing) {
-            events.note("cannot start an election: " + closing.getMessage());
-        }
+    private void replace(Member leader, String reason) {
+        Thread.ofVirtual().name("election").start(() -> {
+            try {
+                group.startElection(leader)
+                        .ifPresent(candidate -> events.note(
+                                "the sentinels' leader " + leader + " " + reason + ", electing " + candidate));
+            } catch (IOException closing) {
+                events.note("cannot start an election: " + closing.getMessage());
+            }
+        });
     }
 }

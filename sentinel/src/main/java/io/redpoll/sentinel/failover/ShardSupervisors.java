@@ -82,7 +82,7 @@ public final class ShardSupervisors {
         this.changedAtNs = roundAtNs;
         this.leases = new LeaseGrants(group, health, events, clock);
         this.elections = new Elections(group, channels, health, leases, events, clock, ownId);
-        this.earlyElection = new EarlyRaftElection(group, health, events);
+        this.earlyElection = new EarlyRaftElection(group, health, events, clock);
         this.agreements = new VoterAgreements(group, channels, health, events, clock);
         this.discovery = new ReplicaDiscovery(group, channels, health, events);
         group.listen((before, after, entry) -> {
@@ -107,6 +107,7 @@ public final class ShardSupervisors {
             health.hurry(Set.of());
             return earlyElection.tick();
         }
+        earlyElection.resignIfCutOff();
         var state = group.state();
         var down = health.objectivelyDown();
         var unwell = new HashSet<String>();

@@ -379,6 +379,16 @@ public final class Health implements AutoCloseable {
                 .anyMatch(node -> clock.nowNs() - node.downSinceNs < LATER_NS);
     }
 
+    /// A node that has been down for some seconds, although a majority of the sentinels reach it; empty if there is
+    /// none.
+    public Optional<NodeEntry> downOnlyHere() {
+        return nodes.values().stream()
+                .filter(node -> node.down && clock.nowNs() - node.downSinceNs > LATER_NS)
+                .map(WatchedNode::node)
+                .filter(node -> opinions.isUpForMajority(key(node)))
+                .findAny();
+    }
+
     /// The nodes that are down, for requests of other sentinels.
     public List<String> down() {
         return nodes.entrySet().stream()

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -113,12 +114,19 @@ final class Opinions implements AutoCloseable {
 
     /// How many of the others considered the node to be down within the last second.
     int against(String node) {
+        return count(opinion -> opinion.down().contains(node));
+    }
+
+    /// Whether a majority of all sentinels, without this one, considered the node to be up within the last second.
+    boolean isUpForMajority(String node) {
+        return 2 * count(opinion -> !opinion.down().contains(node)) > others.size() + 1;
+    }
+
+    private int count(Predicate<Opinion> condition) {
         long now = clock.nowNs();
         return (int) others.values().stream()
                 .map(other -> other.last)
-                .filter(last -> last != null
-                        && now - last.askedAtNs() < FRESH_NS
-                        && last.down().contains(node))
+                .filter(last -> last != null && now - last.askedAtNs() < FRESH_NS && condition.test(last))
                 .count();
     }
 

@@ -27,6 +27,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -217,6 +218,23 @@ class HealthTest {
         assertEquals(List.of("+sdown n1"), told);
         network.silent.clear();
         msUntil(() -> !isDown("n1"));
+    }
+
+    @Test
+    void nodeIsDownOnlyHereWhileAMajorityReachesIt() {
+        network.unreachable.add("n1");
+        pass(10_000);
+        assertEquals(Optional.empty(), health.downOnlyHere(), "one of two is no majority");
+
+        var three = state.snapshot().toBuilder();
+        three.getMapBuilder().addSentinels(SentinelEntry.newBuilder().setId("third"));
+        state = new ControlState(three.build());
+        pass(1_000);
+        assertEquals(Optional.of("n1"), health.downOnlyHere().map(NodeEntry::getId));
+
+        network.downForOther.add("n1");
+        pass(1_000);
+        assertEquals(Optional.empty(), health.downOnlyHere());
     }
 
     @Test

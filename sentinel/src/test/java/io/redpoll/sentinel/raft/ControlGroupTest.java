@@ -28,16 +28,20 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ControlGroupTest {
     private static final Member SELF = new Member("127.0.0.1", Ports.take(3));
+    private static final String LOG_WRITER_STARTS = "SegmentedRaftLogWorker.runWorker";
 
     @TempDir
     Path directory;
@@ -49,6 +53,34 @@ class ControlGroupTest {
         try (var first = new TestMember(directory, members.get(0), members);
                 var second = new TestMember(directory, members.get(1), members)) {
             Await.until("one leads", () -> first.group.leads() || second.group.leads());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void leaderWhoseDiskHangsIsReplaced() throws Exception {
+        var members = Stream.generate(() -> new Member("127.0.0.1", Ports.take(3)))
+                .limit(3)
+                .toList();
+        var diskWorks = new CompletableFuture<Boolean>();
+        var hangingId = members.getFirst().founder().raftId();
+        CodeInjectionForTesting.put(LOG_WRITER_STARTS, (id, _, _) -> hangingId.equals(id) && diskWorks.join());
+        Consumer<Member> cutOff = _ -> {
+            throw Status.UNAVAILABLE.asRuntimeException();
+        };
+        try (var hanging = new TestMember(directory, members.get(0), members);
+                var second = new TestMember(directory, members.get(1), members, cutOff);
+                var third = new TestMember(directory, members.get(2), members, cutOff)) {
+            try {
+                Await.until("it is elected", () -> second.group.leader().equals(Optional.of(hanging.group.self())));
+                second.network = _ -> {};
+                third.network = _ -> {};
+
+                Await.until("another member leads", () -> second.group.leads() || third.group.leads());
+            } finally {
+                diskWorks.complete(true);
+                CodeInjectionForTesting.remove(LOG_WRITER_STARTS);
+            }
         }
     }
 

@@ -1,0 +1,62 @@
+package io.redpoll.sentinel.raft;
+
+import io.redpoll.proto.error.ErrorText;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Makes another member the leader if the disk of this one hangs. Heartbeats need no disk, so it would stay the
+/// leader and commit nothing.
+///
+/// A leader stays if the disks of the others are as slow, because they could not finish an election.
+final class SlowLogWatchdog implements Runnable {
+    private static final Logger LOG = Logger.getLogger(SlowLogWatchdog.class.getName());
+    private static final long NOT_BEHIND = Long.MIN_VALUE;
+
+    private final ControlGroup group;
+
+    /// The index of the last flushed entry at the previous check, if a majority had later ones.
+    private long behindAt = NOT_BEHIND;
+
+    SlowLogWatchdog(ControlGroup group) {
+        this.group = group;
+    }
+
+    /// Returns when the group is closed.
+    @Override
+    public void run() {
+        try {
+            while (!group.awaitClosed(group.timing().electionMsMin())) {
+                try {
+                    check();
+                } catch (IOException noElection) {
+                    LOG.log(Level.FINE, "The Raft leader was not checked or replaced: {0}", ErrorText.of(noElection));
+                }
+            }
+        } catch (InterruptedException end) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void check() throws IOException {
+        long before = behindAt;
+        behindAt = flushIndexIfBehind();
+        if (behindAt != NOT_BEHIND && behindAt == before) {
+            group.startElection(group.self())
+                    .ifPresent(candidate -> LOG.log(
+                            Level.WARNING, "The disk of the Raft log does not answer, electing {0}", candidate));
+        }
+    }
+
+    private long flushIndexIfBehind() throws IOException {
+        var division = group.division();
+        var followers = division.getInfo().getFollowerMatchIndices();
+        if (followers == null) {
+            return NOT_BEHIND; // another member leads
+        }
+        long flushed = division.getRaftLog().getFlushIndex();
+        long ahead = Arrays.stream(followers).filter(index -> index > flushed).count();
+        return 2 * ahead > followers.length + 1 ? flushed : NOT_BEHIND;
+    }
+}
