@@ -3,6 +3,7 @@ package io.redpoll.sentinel.raft;
 import static io.redpoll.sentinel.raft.RaftMessages.require;
 
 import com.google.protobuf.Descriptors.Descriptor;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.time.MonotonicClock;
@@ -148,7 +149,11 @@ final class FollowerAdmission {
                 .sum();
         long terms =
                 entries.stream().mapToLong(LogEntryProto::getTerm).distinct().count();
+        long newBytes = entries.stream()
+                .mapToLong(entry -> UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize())
+                .sum();
         return earlierBytes + (terms - 1) * TERM_BYTES <= limits.heapBytes() / 2
+                && MeasuredHeap.allowsGrowth(earlierBytes + newBytes, newBytes)
                 && changes.hasRoom()
                 && (memberLists.hasRoom()
                         || (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry) && replacedCount == 0));

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.raft;
 
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.HashSet;
@@ -11,16 +12,17 @@ final class RaftIds {
     static final RaftIds PROCESS = new RaftIds(StateLimits.PROCESS.heapBytes() / 4);
 
     private final Set<String> known = new HashSet<>();
-    private long availableBytes;
+    private final long bytesMax;
+    private long usedBytes;
 
     RaftIds(long bytesMax) {
-        availableBytes = bytesMax;
+        this.bytesMax = bytesMax;
     }
 
     /// Adds an id that Ratis already has, even beyond the limit.
     synchronized void add(String id) {
         if (known.add(id)) {
-            availableBytes -= 2048 + 16L * id.length();
+            usedBytes += bytesOf(id);
         }
     }
 
@@ -32,9 +34,16 @@ final class RaftIds {
             return;
         }
         RaftMessages.require(!id.isEmpty() && id.length() <= StateLimits.TEXT_LENGTH_MAX, "id");
-        if (availableBytes <= 0) {
+        if (usedBytes >= bytesMax) {
             throw new IOException("a sentinel has met too many others, and must be restarted to meet a new one");
         }
+        if (!MeasuredHeap.allowsGrowth(usedBytes + bytesOf(id), bytesOf(id))) {
+            throw new IOException("the heap is too full to meet another sentinel");
+        }
         add(id);
+    }
+
+    private static long bytesOf(String id) {
+        return 2048 + 16L * id.length();
     }
 }
