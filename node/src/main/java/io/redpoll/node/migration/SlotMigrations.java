@@ -71,6 +71,9 @@ public final class SlotMigrations implements AutoCloseable {
     /// How many consecutive attempts may fail.
     private static final int ATTEMPTS = 20;
 
+    /// Fewer attempts if the target has reached `maxmemory`, because each one fills it, and its clients get OOM.
+    private static final int ATTEMPTS_WITHOUT_MEMORY = 3;
+
     /// The pause after a failed attempt, in which the target can delete copies or get a new master.
     private static final long RETRY_MS = 500;
 
@@ -299,7 +302,7 @@ public final class SlotMigrations implements AutoCloseable {
                 migration.endCommit(clock.nowMs());
                 if (reason == null) {
                     failures = 0;
-                } else if (++failures == ATTEMPTS) {
+                } else if (++failures >= (reason.contains("OOM ") ? ATTEMPTS_WITHOUT_MEMORY : ATTEMPTS)) {
                     fail(migration, reason);
                     return;
                 } else {

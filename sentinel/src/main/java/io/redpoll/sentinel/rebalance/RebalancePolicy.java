@@ -38,11 +38,8 @@ final class RebalancePolicy {
 
     private static final long REST_NS = TimeUnit.HOURS.toNanos(1);
 
-    /// @param target the id of the shard that receives the slot
-    private record Move(long atNs, String target) {}
-
-    /// The last move of each slot.
-    private final Map<Integer, Move> moves = new HashMap<>();
+    /// When the last move of each slot began. A failed one counts, too: the slot may be larger than its estimate.
+    private final Map<Integer, Long> movedAtNs = new HashMap<>();
 
     /// Ids of the present shards that have had slots.
     private final Set<String> used = new HashSet<>();
@@ -57,16 +54,9 @@ final class RebalancePolicy {
     ///
     /// @param weights weight of each slot
     SlotPlan look(List<ShardEntry> shards, long[] weights, long nowNs) {
-        moves.values().removeIf(move -> nowNs - move.atNs > REST_NS);
+        movedAtNs.values().removeIf(atNs -> nowNs - atNs > REST_NS);
         var resting = new BitSet();
-        for (var shard : shards) { // after a failed move, the slot is still with its old shard
-            var own = SlotRanges.of(shard.getSlotsList());
-            moves.forEach((slot, move) -> {
-                if (move.target.equals(shard.getId()) && own.get(slot)) {
-                    resting.set(slot);
-                }
-            });
-        }
+        movedAtNs.keySet().forEach(resting::set);
         used.retainAll(shards.stream().map(ShardEntry::getId).collect(Collectors.toSet()));
         var candidates = shards.stream().filter(this::mayHaveSlots).toList();
         empty = shards.stream()
@@ -142,7 +132,7 @@ final class RebalancePolicy {
             if (isSame && bytesLeft > 0 && steps.size() < SLOTS_AT_ONCE) {
                 steps.add(step);
                 bytesLeft -= bytes[step.slot()];
-                moves.put(step.slot(), new Move(nowNs, step.target().getId()));
+                movedAtNs.put(step.slot(), nowNs);
             }
         }
         return steps;

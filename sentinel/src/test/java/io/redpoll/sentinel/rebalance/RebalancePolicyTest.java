@@ -12,6 +12,7 @@ import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -196,6 +197,18 @@ class RebalancePolicyTest {
             run(30);
         }
         assertTrue(moved > 0);
+    }
+
+    @Test
+    void otherSlotsAreChosenAfterAFailedMove() {
+        split(1);
+        slots.add(new BitSet());
+        look();
+
+        var failed = policy.begin(look(), loads.bytes(), nowNs);
+        var next = policy.begin(look(), loads.bytes(), nowNs);
+
+        assertTrue(Collections.disjoint(failed, next));
     }
 
     @Test
