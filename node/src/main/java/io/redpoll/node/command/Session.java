@@ -52,6 +52,7 @@ public final class Session {
     private boolean readonly;
     private boolean asking;
     private long askedAtNs;
+    private boolean hasAwaitedMap;
     private boolean noEvict;
     private boolean noTouch;
     private boolean importSource;
@@ -365,6 +366,16 @@ public final class Session {
     public void asking(boolean is) {
         asking = is;
         askedAtNs = is ? System.nanoTime() : 0;
+        hasAwaitedMap = false;
+    }
+
+    /// Whether a command has waited for a newer cluster map since ASKING.
+    public boolean hasAwaitedMap() {
+        return hasAwaitedMap;
+    }
+
+    public void noteAwaitedMap() {
+        hasAwaitedMap = true;
     }
 
     /// When ASKING was received; only while [#isAsking()].

@@ -87,7 +87,7 @@ final class Route {
         if (mayStay) {
             return null;
         }
-        boolean mayBeOwnSoon = awaitsMap(command, session, slots) || awaitsTransfer(slot, session, slots, state);
+        boolean mayBeOwnSoon = awaitsMap(slot, command, session, slots) || awaitsTransfer(slot, session, slots, state);
         return mayBeOwnSoon ? MAP_IS_OLD : elsewhere(slot, slots, session, state);
     }
 
@@ -110,11 +110,21 @@ final class Route {
         return (restrictions & ServingState.SLOTS_IN_DOUBT) == 0 ? LATER : CommandException.SLOT_IN_DOUBT;
     }
 
-    private static boolean awaitsMap(Command command, Session session, SlotMap slots) {
+    /// A client that has waited goes back to the owner when the slot begins to move here. Its redirect may be from
+    /// an earlier move, and its key still at the source.
+    private static boolean awaitsMap(int slot, Command command, Session session, SlotMap slots) {
         if (command.has(Flag.ASKING) && !session.isAsking()) {
             session.asking(true);
         }
-        return session.isAsking() && slots.isMaster() && System.nanoTime() - session.askedAtNs() < MAP_WAIT_NS;
+        boolean isMovingKeys = slots.isArriving(slot) && !slots.isArrivingAtOnce(slot);
+        if (!session.isAsking()
+                || !slots.isMaster()
+                || isMovingKeys
+                || System.nanoTime() - session.askedAtNs() >= MAP_WAIT_NS) {
+            return false;
+        }
+        session.noteAwaitedMap();
+        return true;
     }
 
     /// A script cannot wait, because it may have written already.
@@ -130,7 +140,8 @@ final class Route {
             return slots.isMaster() && session.caller() == Caller.INTERNAL; // the copy is not complete
         }
         if (slots.isArriving(slot)) {
-            return slots.isMaster() && (session.isAsking() || command.has(Flag.ASKING) || movesKeys(command, session));
+            boolean isRedirected = session.isAsking() && !session.hasAwaitedMap();
+            return slots.isMaster() && (isRedirected || command.has(Flag.ASKING) || movesKeys(command, session));
         }
         return slots.isMovedAway(slot)
                 ? session.caller() == Caller.INTERNAL && !command.has(Flag.GROWS)

@@ -321,7 +321,9 @@ class MovingSlotTest {
         assertEquals("*2\r\n$7\r\n{k}list\r\n$1\r\nx", blocked.heard());
     }
 
-    /// The target may get the map slightly later than the source. It must not redirect clients back.
+    /// The target may get the map slightly later than the source. It must not redirect clients back before it has
+    /// the map, or they would run out of attempts. Nor may it admit them then, because the redirect may be from an
+    /// earlier move.
     @Test
     void aClientThatComesBeforeTheMapWaitsForIt() {
         state.slots(map(OTHER, null));
@@ -329,7 +331,9 @@ class MovingSlotTest {
         assertEquals("", client.ask("SET {k}1 1"));
         state.slots(map(OTHER, SELF));
         client.session.wake();
-        assertEquals("+OK", client.ask("SET {k}1 1"), "it is sent again, as the connection does");
+        assertEquals(MOVED, client.ask("SET {k}1 1"), "it is sent again, as the connection does");
+        assertEquals("+OK", client.ask("ASKING"));
+        assertEquals("+OK", client.ask("SET {k}1 1"));
         assertEquals(MOVED, client.ask("SET {k}1 1"));
     }
 
