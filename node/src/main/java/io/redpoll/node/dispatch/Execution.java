@@ -52,6 +52,7 @@ final class Execution implements KeyChangeListener {
     private final Invalidator invalidator;
 
     private final KeyWaits waits;
+    private final LongCommands longCommands;
     private final ReadyKeys ready;
     private final LoopCounters counters;
     private final KeyPositions positions = new KeyPositions();
@@ -83,6 +84,7 @@ final class Execution implements KeyChangeListener {
         this.invalidator = notifier.invalidator();
 
         this.waits = shared.keyWaits();
+        this.longCommands = shared.longCommands();
         this.ready = ready;
         this.counters = counters;
         access.listen(this);
@@ -284,6 +286,17 @@ final class Execution implements KeyChangeListener {
     @Override
     public void removingMany() {
         if (running != null && access.changes() == 0) {
+            running.expect(Long.MAX_VALUE);
+        }
+    }
+
+    /// An event loop does not wait. A worker thread does, until other clients get BUSY.
+    @Override
+    public void awaitingLock(int slot) {
+        if (longCommands.isAnyOverdue() && keyspace.locks().isHeldForLong(slot)) {
+            throw CommandException.BUSY;
+        }
+        if (running != null) {
             running.expect(Long.MAX_VALUE);
         }
     }

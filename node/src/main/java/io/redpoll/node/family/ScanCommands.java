@@ -6,9 +6,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
-import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.NamePattern;
-import io.redpoll.node.store.LockHeldException;
 import io.redpoll.node.store.Type;
 import io.redpoll.node.store.Visitor;
 import io.redpoll.proto.bytes.Slice;
@@ -24,7 +22,6 @@ public final class ScanCommands implements Family {
     private static final int STEPS_FOR_A_KEY = 2;
 
     private static final int[] TYPES = {Type.STRING, Type.LIST, Type.SET, Type.SORTED_SET, Type.HASH, Type.STREAM};
-    private static final long LOCK_WAIT_NS = 200_000;
     static final int ANY_TYPE = -2;
     private static final int UNKNOWN_TYPE = -3;
 
@@ -32,7 +29,7 @@ public final class ScanCommands implements Family {
             .does("Iterates over the keys of the database.")
             .since("2.8.0", "O(1) for each call, O(N) for all keys")
             .tips("nondeterministic_output", "request_policy:special", "response_policy:special")
-            .by(patiently(this::scan));
+            .by(this::scan);
 
     /// Replies with the next cursor, 0 at the end, and an array of keys. A key that exists during the whole scan is
     /// returned at least once.
@@ -69,7 +66,7 @@ public final class ScanCommands implements Family {
             .since("1.0.0", "O(N) where N is the number of keys of the database")
             .tips("request_policy:all_shards", "nondeterministic_output_order")
             .also(Category.DANGEROUS)
-            .by(patiently(this::keys));
+            .by(this::keys);
 
     /// Replies with an array of keys, in no order.
     void keys(Call call) {
@@ -88,27 +85,13 @@ public final class ScanCommands implements Family {
             .does("Returns a random key.")
             .since("1.0.0", "O(1)")
             .tips("request_policy:all_shards", "response_policy:special", "nondeterministic_output")
-            .by(patiently(this::randomkey));
+            .by(this::randomkey);
 
     /// Replies with the name; nil if there is no key.
     void randomkey(Call call) {
         if (!call.keys().random((key, type) -> call.reply().bulk(key))) {
             call.reply().nil();
         }
-    }
-
-    /// Wraps the handler of a command that takes locks itself. If a slow command holds a lock, a worker thread waits
-    /// for it; an event loop does not.
-    private static Handler patiently(Handler handler) {
-        return call -> {
-            call.keys().waitForLocks(call.mayMove() ? LOCK_WAIT_NS : Long.MAX_VALUE);
-            try {
-                handler.run(call);
-            } catch (LockHeldException e) {
-                call.expect(Long.MAX_VALUE);
-                throw e;
-            }
-        };
     }
 
     /// Passes on the keys that match the options.

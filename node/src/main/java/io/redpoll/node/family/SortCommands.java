@@ -310,7 +310,10 @@ public final class SortCommands implements Family {
     private static void store(Call call, SortOptions wanted, SortRows rows, Slice target) {
         try (var values = new SortRows(true, false, call.memory()::requireBuffer)) {
             var none = new Slice();
-            forEach(call, wanted, rows, value -> values.add(value == null ? none : value));
+            forEach(call, wanted, rows, value -> {
+                values.add(value == null ? none : value);
+                call.expectBytes(values.elementBytes());
+            });
             call.reply().integer(values.count());
             journal(call, values, target);
             call.memory().reserve(values.elementBytes()); // for the list

@@ -477,6 +477,11 @@ public final class Access {
         listener.removingMany();
     }
 
+    /// See [KeyChangeListener#awaitingLock(int)].
+    void awaitingLock(int slot) {
+        listener.awaitingLock(slot);
+    }
+
     /// Notifies the listener that a string is about to be copied, which may be slow. Call it before anything changes.
     void copying(long record) {
         if (KeyRecord.isString(record)) {

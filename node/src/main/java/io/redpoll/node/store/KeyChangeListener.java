@@ -52,6 +52,10 @@ public interface KeyChangeListener {
     /// changed yet. An implementation may throw, to run the command on another thread.
     default void removingMany() {}
 
+    /// Called repeatedly while a scan waits for a slot's lock. The scan holds no other lock, so an implementation
+    /// may throw to end it.
+    default void awaitingLock(int slot) {}
+
     /// Called before a command copies a string within the store; nothing has changed yet. An implementation may throw,
     /// as in [#removingMany()].
     default void copying(long bytes) {}

@@ -366,12 +366,6 @@ public final class Keys {
         return record == 0 ? -1 : KeyRecord.idleSeconds(record, access.clock());
     }
 
-    /// Sets how long [#scan] and [#random] wait for a slot's lock before they throw [LockHeldException]; initially
-    /// without a limit.
-    public void waitForLocks(long waitNs) {
-        scan.waitForLocks(waitNs);
-    }
-
     /// Passes a random key to the visitor; all are about equally likely. Takes the lock itself, so the caller must hold
     /// no lock or [all][Access#holdsAllLocks(boolean)].
     ///

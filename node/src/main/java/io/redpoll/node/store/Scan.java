@@ -13,6 +13,7 @@ final class Scan {
     private static final int SLOT_BITS = 14;
 
     private static final int RANDOM_ATTEMPTS = 128;
+    private static final long LOCK_WAIT_NS = 200_000;
 
     private final Access access;
     private final KeyTable table;
@@ -20,17 +21,11 @@ final class Scan {
     private final SplittableRandom random = new SplittableRandom();
     private final SegmentScan steps = new SegmentScan();
     private final Slice key = new Slice();
-    private long lockWaitNs = Long.MAX_VALUE;
 
     Scan(Access access, KeyTable table, SlotLocks locks) {
         this.access = access;
         this.table = table;
         this.locks = locks;
-    }
-
-    /// See [Keys#waitForLocks(long)].
-    void waitForLocks(long waitNs) {
-        lockWaitNs = waitNs;
     }
 
     /// See [Keys#scan(long, int, Visitor)].
@@ -86,8 +81,8 @@ final class Scan {
 
     /// Takes the lock, unless the caller holds them all.
     private void lock(int slot) {
-        if (!access.holdsAllLocks() && !locks.tryLock(slot, lockWaitNs)) {
-            throw LockHeldException.INSTANCE;
+        while (!access.holdsAllLocks() && !locks.tryLock(slot, LOCK_WAIT_NS)) {
+            access.awaitingLock(slot);
         }
     }
 

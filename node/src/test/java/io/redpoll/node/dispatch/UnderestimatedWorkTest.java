@@ -16,6 +16,7 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.ListCommands;
+import io.redpoll.node.family.ScanCommands;
 import io.redpoll.node.family.SortCommands;
 import io.redpoll.node.family.StreamCommands;
 import io.redpoll.node.family.StreamGroupCommands;
@@ -71,6 +72,7 @@ class UnderestimatedWorkTest {
                 new StringCommands(() -> 512 << 20),
                 new ListCommands(),
                 new BlockingListCommands(),
+                new ScanCommands(),
                 new SortCommands(() -> false),
                 new StreamCommands(),
                 new StreamReadCommands(),
@@ -240,6 +242,37 @@ class UnderestimatedWorkTest {
 
         assertEquals("", client.ask("SORT list BY weight* ALPHA LIMIT 0 1"));
         assertEquals("*1\r\n$1\r\n1", client.awaitReply());
+    }
+
+    @Test
+    void sortThatStoresLargeValuesMovesToAWorker() {
+        apply("RPUSH list" + " 1".repeat(10), "SETRANGE value1 4000000 x");
+        var client = loop.client(dispatch);
+        client.allowWorkers();
+
+        assertEquals("", client.ask("SORT list GET value* STORE result"));
+        assertEquals(":10", client.awaitReply());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SCAN 0", "KEYS *", "RANDOMKEY"})
+    void scanLeavesItsWorkerWhenAScriptIsOverdue(String command) {
+        apply("SET k v");
+        int slot = Slice.of("k").slot();
+        var script = dispatch.longCommands().begin(false);
+        keyspace.locks().forLongCommands().lock(slot);
+        try {
+            var client = loop.client(dispatch);
+            client.allowWorkers();
+            assertEquals("", client.ask(command));
+
+            script.overdue();
+
+            assertTrue(client.awaitReply().startsWith("-BUSY"));
+        } finally {
+            keyspace.locks().unlock(slot);
+            script.end();
+        }
     }
 
     @Test
