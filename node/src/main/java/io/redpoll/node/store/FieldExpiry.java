@@ -71,6 +71,7 @@ final class FieldExpiry implements FieldNames {
             position = Segment.end(segment);
         } while (position != 0);
         FieldTimes.setEarliest(home, earliest);
+        members.compactIfSparse();
         return FieldTimes.count(home) > 0 ? record : table.convert(record, Hashes.TABLE, MemberTable.HOME_BYTES);
     }
 
@@ -104,7 +105,7 @@ final class FieldExpiry implements FieldNames {
     private boolean removeCollected() {
         for (int i = 0; i < count; i++) {
             members.find(name(i));
-            members.removeTimed();
+            members.removeExpired();
         }
         return members.count() == 0;
     }

@@ -26,6 +26,10 @@ final class MemberTable {
     private static final int COUNT = 8;
     private static final int DRAWS_MAX = 1024;
 
+    /// Even a new table has an empty segment for each leading bit that all its hashes share. They do so if members
+    /// are removed in the order of a scan.
+    private static final int SPARE_SEGMENTS_MAX = 32;
+
     private final SlabCache cache;
     private final SegmentedHashTable segments;
     private final SegmentScan steps = new SegmentScan();
@@ -168,12 +172,54 @@ final class MemberTable {
 
     /// Removes the found member, which has an expiry time.
     void removeTimed() {
-        remove();
+        removeExpired();
+        compactAtIntervals();
+    }
+
+    /// Like [#removeTimed()], but each segment keeps its range of hashes. Call [#compactIfSparse()] after the last
+    /// one.
+    void removeExpired() {
+        unlink();
         FieldTimes.setCount(home, FieldTimes.count(home) - 1);
     }
 
     /// Removes the found member.
     void remove() {
+        unlink();
+        compactAtIntervals();
+    }
+
+    private void compactAtIntervals() {
+        if (Integer.bitCount(count()) == 1) {
+            compactIfSparse();
+        }
+    }
+
+    /// Builds the table anew if most of its segments are empty. Segments never merge, and the work of commands is
+    /// estimated from the number of members.
+    void compactIfSparse() {
+        long sparse = root(home);
+        if (!Directory.is(sparse) || count() > 1L << Directory.depth(sparse)) {
+            return;
+        }
+        var segmentCount = new int[1];
+        SegmentedHashTable.forEachSegment(sparse, _ -> segmentCount[0]++);
+        if (segmentCount[0] <= SPARE_SEGMENTS_MAX + count() / 16) {
+            return;
+        }
+        Memory.putLong(home, 0);
+        Memory.putInt(home + COUNT, 0);
+        var name = new Slice();
+        SegmentedHashTable.forEach(sparse, record -> {
+            insert(MemberRecord.name(record, name), record);
+            if (FieldTimes.count(home) > 0) {
+                Segment.setEarliest(segment, FieldTimes.earliest(home));
+            }
+        });
+        SegmentedHashTable.free(cache, sparse);
+    }
+
+    private void unlink() {
         long record = Segment.record(Memory.getLong(cell));
         Segment.remove(segment, cell);
         Segment.setCount(segment, Segment.count(segment) - 1);
@@ -216,7 +262,8 @@ final class MemberTable {
     }
 
     /// Passes about `count` records to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;
-    /// 0 means both the start and the end. A member that exists during the whole scan is returned exactly once.
+    /// 0 means both the start and the end. A member that exists during the whole scan is returned, and only once
+    /// unless the table is [compacted][#compactIfSparse()].
     long scan(long cursor, int count, LongPredicate visitor) {
         steps.begin();
         return steps.step(root(home), cursor & ((1L << SegmentScan.POSITION_BITS) - 1), count, visitor);

@@ -193,6 +193,24 @@ class FieldExpiryTest {
     }
 
     @Test
+    void lastFieldsOfAHashThatHasShrunkStillExpire() {
+        int count = 100_000;
+        long atMs = store.nowMs + 1_000;
+        for (int i = 0; i < count; i++) {
+            put("h", "f" + i, "v");
+            expireAt("h", "f" + i, i < 10 ? atMs + 1_000 : atMs);
+        }
+        put("h", "lasting", "v");
+
+        store.nowMs = atMs + 1;
+        sweep();
+        assertEquals(count - 10, told);
+        store.nowMs = atMs + 1_001;
+        sweep();
+        assertEquals(count, told);
+    }
+
+    @Test
     void aHashWithNothingButDueFieldsReadsAsMissing() {
         put("h", "a", "1");
         put("h", "b", "2");

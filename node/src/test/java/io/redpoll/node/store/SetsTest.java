@@ -7,14 +7,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Seed;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SetsTest {
     private final TestStore store = new TestStore();
@@ -101,6 +106,25 @@ class SetsTest {
             assertEquals(size, content("d").size());
             store.delete("d");
         }
+    }
+
+    /// Iterations would otherwise still visit all former segments.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void setThatHasShrunkGivesUpItsSegments(boolean isInOrderOfScan) {
+        long emptyBytes = store.slab.usedExactly();
+        var members = IntStream.range(0, 200_000).mapToObj(i -> "m" + i).collect(Collectors.toList());
+        members.forEach(member -> add("s", member));
+        if (isInOrderOfScan) {
+            members.sort(Comparator.comparing(member -> Slice.of(member).hash(), Long::compareUnsigned));
+        }
+        int keptFrom = members.size() - 10;
+
+        members.subList(0, keptFrom).forEach(member -> remove("s", member));
+
+        assertEquals(Set.copyOf(members.subList(keptFrom, members.size())), content("s"));
+        long bytes = store.slab.usedExactly() - emptyBytes;
+        assertTrue(bytes < 10_000, bytes + " bytes");
     }
 
     @RepeatedTest(40)
