@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// The files that make up the append-only file: a base, and the increments (files of commands) after it.
@@ -117,29 +118,40 @@ final class AofDirectory {
         unlisted.subList(0, count).clear();
     }
 
-    /// Makes the base of a rewrite valid, with the increments after it, and deletes the files before it.
-    synchronized void install(BaseRewrite done) throws IOException {
-        var first = done.first();
-        var base = manifest.nextBase(prefix, done.isRdb());
-        disk.rename(done.path(), pathOf(base));
-        List<Manifest.Entry> kept;
-        if (isComplete) {
-            var listed = manifest.increments();
-            kept = listed.subList(listed.indexOf(first), listed.size());
-        } else {
-            deleteUnlisted(unlisted.indexOf(first));
+    /// Writes the manifest with the base of a rewrite under a temporary name. If that fails, nothing has changed.
+    synchronized Manifest prepare(BaseRewrite done) throws IOException {
+        var increments = isComplete ? manifest.increments() : unlisted;
+        var next = manifest.rebased(
+                manifest.nextBase(prefix, done.isRdb()),
+                increments.subList(increments.indexOf(done.first()), increments.size()));
+        disk.replace(preparedManifest(), next.text());
+        return next;
+    }
+
+    /// Makes the base of a rewrite valid, with the increments after it, and deletes the files before it. Needs no
+    /// free inode.
+    ///
+    /// @param next the result of [#prepare(BaseRewrite)]
+    synchronized void install(BaseRewrite done, Manifest next) throws IOException {
+        disk.rename(done.path(), pathOf(Objects.requireNonNull(next.base())));
+        if (!isComplete) {
+            deleteUnlisted(unlisted.indexOf(done.first()));
             for (var entry : unlisted) {
                 disk.rename(temporaryPathOf(entry), pathOf(entry));
             }
-            kept = List.copyOf(unlisted);
             unlisted.clear();
         }
         disk.syncDirectory(directory);
-        manifest = manifest.rebased(base, kept);
-        saveManifest();
+        disk.rename(preparedManifest(), directory.resolve(Manifest.nameFor(prefix)));
+        disk.syncDirectory(directory);
         isComplete = true;
-        manifest = manifest.withoutHistory(disk, directory, prefix);
-        closedBytes.set(done.bytes() + bytesOf(kept.subList(0, kept.size() - 1)));
+        manifest = next.withoutHistory(disk, directory, prefix);
+        closedBytes.set(done.bytes()
+                + bytesOf(next.increments().subList(0, next.increments().size() - 1)));
+    }
+
+    private Path preparedManifest() {
+        return directory.resolve(Manifest.TEMPORARY + Manifest.nameFor(prefix) + ".next");
     }
 
     private long bytesOf(List<Manifest.Entry> entries) throws IOException {

@@ -566,8 +566,9 @@ public final class AofWriter implements AutoCloseable {
             if (done.isOver() || done.generation() != journal.file().generation()) {
                 throw new IOException("a full resynchronization has replaced the rewrite");
             }
+            var manifest = files.prepare(done);
             try {
-                files.install(done);
+                files.install(done, manifest);
                 baselineBytes = bytes();
             } catch (IOException e) {
                 // Files may have been renamed without an update of the manifest. Only a restart can recover from that.

@@ -207,8 +207,12 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
             AofEdits.forget(disk, directory.resolve(entry.name()));
         }
         var rest = new Manifest(base, increments, List.of());
-        rest.save(disk, directory, prefix);
-        return rest;
+        try {
+            rest.save(disk, directory, prefix);
+            return rest;
+        } catch (DiskFullException full) {
+            return this; // the history may list deleted files, as after a crash at this point
+        }
     }
 
     /// Whether a file is an increment, with its final or its temporary name.

@@ -460,7 +460,8 @@ public final class Recovery implements AutoCloseable {
     }
 
     private void stopWriting(IOException error) {
-        fatal.accept(new IOException("The append-only file cannot be written: the process stops", error));
+        fatal.accept(new IOException(
+                "The append-only file cannot be written: the process stops. " + error.getMessage(), error));
     }
 
     /// Runs a step that loads data or resumes writing the append-only file, and stops the process if the step fails.

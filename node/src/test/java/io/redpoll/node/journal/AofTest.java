@@ -19,12 +19,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The log's files, on a simulated disk, step by step.
 ///
@@ -201,6 +205,40 @@ class AofTest {
             assertEquals(7, node.commands.size());
             assertEquals(4, node.loaded.epochs().epoch());
             assertEquals(List.of(), node.loaded.warnings());
+        }
+    }
+
+    /// A rewrite writes the manifest twice: with the new base, and without the old files.
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void theLogContinuesIfARewriteFindsNoRoomForTheManifest(int manifestsThatFit) throws IOException {
+        var manifestsLeft = new AtomicInteger(Integer.MAX_VALUE);
+        var filling = new ForwardingDisk(disk) {
+            @Override
+            public void replace(Path path, String text) throws IOException {
+                if (manifestsLeft.getAndDecrement() == 0) {
+                    throw new DiskFullException(new IOException("No space left on device"));
+                }
+                super.replace(path, text);
+            }
+        };
+        try (var node = AofNode.on(filling)) {
+            node.set(0, "before", "1");
+            var rewrite = node.beginRewrite();
+            node.step();
+            manifestsLeft.set(manifestsThatFit);
+
+            if (manifestsThatFit == 0) {
+                assertThrows(DiskFullException.class, rewrite::commit);
+            } else {
+                rewrite.commit();
+            }
+            node.set(0, "after", "2");
+            node.step();
+        }
+        try (var node = AofNode.on(disk)) {
+            assertEquals(Map.of("0/before", "1", "0/after", "2"), node.keys);
+            node.rewrite();
         }
     }
 
