@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
@@ -214,7 +215,7 @@ final class BlockedClientWaker {
             }
         }
         try {
-            serve(wait, nowMs);
+            claimAndRun(wait, queue, nowMs);
             return true;
         } catch (OffloadException tooSlow) {
             workers.serve(queue);
@@ -274,48 +275,48 @@ final class BlockedClientWaker {
         return true;
     }
 
-    private void serve(KeyWait wait, long nowMs) {
-        synchronized (wait) {
-            var request = wait.request();
-            if (request == null) {
-                return;
+    private void claimAndRun(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
+        var request = wait.claim(queue);
+        if (request == null) {
+            return;
+        }
+        long beganNs = System.nanoTime();
+        invalidator.hold();
+        try {
+            run(wait, request, beganNs, nowMs);
+        } catch (CommandException e) {
+            fail(wait, e);
+        } finally {
+            isServing = false;
+            if (wait.release(request) && wait.awaited().type() == Type.STREAM) {
+                streamReplyNs += System.nanoTime() - beganNs;
             }
-            requests.clear();
-            reader.read(request.memoryAddress(), request.memoryAddress() + request.writerIndex(), requests, 1);
-            var reply = session.reply();
-            reply.protocol(wait.protocol());
-            session.actFor(wait.session());
-            session.db(wait.db());
-            session.writtenPosition(0);
-            session.workFor(wait.session());
-            call.begin(session, wait.command(), requests, 0);
-            var forbidden = Admission.forbidden(call, User.Context.TOPLEVEL);
-            if (forbidden != null) {
-                fail(wait, forbidden);
-                return;
-            }
-            invalidator.hold();
-            long beganNs = System.nanoTime();
-            try {
-                found = false;
-                isServing = true;
-                execution.run(call, waiting -> retry(wait, waiting), slot(wait), 0, 0, nowMs);
-                if (found) {
-                    timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
-                    wait.served(reply.take(), session.writtenPosition(), state.leadership()); // frees the arguments
-                } else {
-                    wait.foundNothing();
-                }
-            } catch (CommandException e) {
-                fail(wait, e);
-            } finally {
-                isServing = false;
-                if (wait.awaited().type() == Type.STREAM && wait.request() == null) {
-                    streamReplyNs += System.nanoTime() - beganNs;
-                }
-                reply.clear();
-                invalidator.release();
-            }
+            session.reply().clear();
+            invalidator.release();
+        }
+    }
+
+    private void run(KeyWait wait, ByteBuf request, long beganNs, long nowMs) {
+        requests.clear();
+        reader.read(request.memoryAddress(), request.memoryAddress() + request.writerIndex(), requests, 1);
+        session.reply().protocol(wait.protocol());
+        session.actFor(wait.session());
+        session.db(wait.db());
+        session.writtenPosition(0);
+        session.workFor(wait.session());
+        call.begin(session, wait.command(), requests, 0);
+        var forbidden = Admission.forbidden(call, User.Context.TOPLEVEL);
+        if (forbidden != null) {
+            throw forbidden;
+        }
+        found = false;
+        isServing = true;
+        execution.run(call, waiting -> retry(wait, waiting), slot(wait), 0, 0, nowMs);
+        if (found) {
+            timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
+            wait.served(session.reply().take(), session.writtenPosition(), state.leadership());
+        } else {
+            wait.foundNothing();
         }
     }
 

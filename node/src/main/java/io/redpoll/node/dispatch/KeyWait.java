@@ -17,12 +17,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// One session's wait for keys, with the request that will be tried again.
 ///
-/// Any thread may end the wait, but it ends only once. The thread that serves the client holds this object's monitor,
+/// Any thread may end the wait, but it ends only once. The thread that serves the client [claims][#claim] the wait,
 /// so that a timeout happens either before or after serving. The reply is passed to the client's event loop.
 final class KeyWait implements Waiting {
     /// The shortest and the longest delay before a command is tried again although no key has changed.
@@ -35,6 +37,9 @@ final class KeyWait implements Waiting {
 
     /// So does a client for which a change of all keys would parse more bytes.
     private static final long PARSED_BYTES_MAX = 1 << 20;
+
+    /// For this long after a claim, other threads wait for its release. Later they leave their work to its holder.
+    private static final long CLAIM_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final KeyWaits waits;
     private final Dispatcher home;
@@ -51,6 +56,12 @@ final class KeyWait implements Waiting {
     private final int requestBytes;
     private @Nullable ByteBuf request;
     private volatile boolean isRedirectPending;
+
+    // Guarded by this object's monitor.
+    private @Nullable Thread claimant;
+    private long claimedAtNs;
+    private @Nullable Runnable pendingEnd;
+    private @Nullable Set<KeyWaits.Queue> pendingRetries;
 
     /// The keys that are still to be retried; null unless retries are deferred. Changed under this object's
     /// monitor.
@@ -218,10 +229,57 @@ final class KeyWait implements Waiting {
         return entries;
     }
 
-    /// The request as RESP; null if the wait is over. The caller holds this object's monitor.
-    @Nullable
-    ByteBuf request() {
-        return request;
+    /// Reserves the client for the current thread, until [#release(ByteBuf)].
+    ///
+    /// @return the request as RESP; null if the wait is over, or if another thread is slow to serve the client. In
+    ///     that case, the queue is retried afterwards
+    synchronized @Nullable ByteBuf claim(KeyWaits.Queue queue) {
+        if (!awaitRelease()) {
+            if (pendingRetries == null) {
+                pendingRetries = new LinkedHashSet<>();
+            }
+            pendingRetries.add(queue);
+            return null;
+        }
+        if (request == null) {
+            return null;
+        }
+        claimant = Thread.currentThread();
+        claimedAtNs = System.nanoTime();
+        return request.retain();
+    }
+
+    /// @param claimed the result of [#claim]
+    /// @return whether the wait is over
+    synchronized boolean release(ByteBuf claimed) {
+        claimed.release();
+        claimant = null;
+        notifyAll();
+        if (pendingEnd != null) {
+            pendingEnd.run();
+        }
+        if (pendingRetries != null) {
+            pendingRetries.forEach(waits::retry);
+            pendingRetries = null;
+        }
+        return request == null;
+    }
+
+    /// Returns false if another thread still serves the client.
+    private synchronized boolean awaitRelease() {
+        try {
+            while (request != null && claimant != null && !claimant.equals(Thread.currentThread())) {
+                long leftNs = claimedAtNs + CLAIM_WAIT_NS - System.nanoTime();
+                if (leftNs <= 0) {
+                    return false;
+                }
+                TimeUnit.NANOSECONDS.timedWait(this, leftNs);
+            }
+            return true;
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
     }
 
     /// Tries again to serve the clients of a queue. Called on the event loop of this client.
@@ -249,7 +307,9 @@ final class KeyWait implements Waiting {
     /// @param position the journal position after the retry's changes; 0 if there were none
     /// @param leadership the number of this node's period as leader in which the retry ran
     synchronized void served(@Nullable ByteBuf reply, long position, long leadership) {
-        over();
+        if (request != null) { // the client may have left meanwhile
+            over();
+        }
         long replyBytes = reply == null ? 0 : reply.capacity();
         waits.undeliveredBytes.addAndGet(replyBytes);
         session.connection().execute(() -> {
@@ -293,6 +353,12 @@ final class KeyWait implements Waiting {
     }
 
     private synchronized boolean end(@Nullable CommandException error, Runnable beforeReply) {
+        if (!awaitRelease()) {
+            if (pendingEnd == null) {
+                pendingEnd = () -> end(error, beforeReply);
+            }
+            return false;
+        }
         if (request == null) {
             return false;
         }

@@ -38,7 +38,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -65,6 +67,11 @@ class UnderestimatedWorkTest {
     private final List<Boolean> wasKnown = new ArrayList<>();
 
     private final Set<Thread> copyingThreads = ConcurrentHashMap.newKeySet();
+
+    private final CompletableFuture<Boolean> isServing = new CompletableFuture<>();
+
+    /// The result of serving HELDWAIT.
+    private final CompletableFuture<Boolean> isFound = new CompletableFuture<>();
 
     @BeforeEach
     void declareCommands() {
@@ -288,6 +295,36 @@ class UnderestimatedWorkTest {
         assertTrue(clients.getFirst().heard().endsWith(Thread.currentThread().getName()));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void timeoutDoesNotWaitWhileAWorkerServesItsClient(boolean finds) {
+        var client = clientThatIsBeingServed();
+
+        Objects.requireNonNull(client.session.waiting()).unblock(null);
+        isFound.complete(finds);
+
+        assertEquals(finds ? "+OK" : "*-1", client.awaitReply());
+    }
+
+    @Test
+    void disconnectDoesNotWaitWhileAWorkerServesItsClient() {
+        var client = clientThatIsBeingServed();
+
+        Objects.requireNonNull(client.session.waiting()).cancel();
+
+        assertTrue(dispatch.longCommands().any());
+        assertFalse(dispatch.keyWaits().any());
+        isFound.complete(true);
+    }
+
+    private ManualLoop.Client clientThatIsBeingServed() {
+        var client = loop.client(dispatch);
+        client.ask("HELDWAIT k");
+        loop.client(dispatch).ask("SET k v");
+        Await.until("a worker serves it", isServing::isDone);
+        return client;
+    }
+
     @Test
     void expiryReleasesASlotBetweenTheCopiesForASnapshot() {
         for (int i = 0; i < 10; i++) {
@@ -392,6 +429,22 @@ class UnderestimatedWorkTest {
                 work(BlockedClientWaker.ON_LOOP_NS_MAX / BlockedClientWaker.ON_LOOP_CLIENTS_MIN);
                 retry.reply().bulk(Thread.currentThread().getName());
                 return true;
+            }));
+        }
+
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command heldWait = reads("heldwait key")
+                .does("Waits for a string, and is served as slowly as the test wants.")
+                .since("1.0.0", "O(1)")
+                .by(this::heldWait);
+
+        void heldWait(Call call) {
+            call.control().await(call, new AwaitedKeys(1, 1, Type.STRING, 0, false, null, (retry, _) -> {
+                retry.expect(Long.MAX_VALUE);
+                isServing.complete(true);
+                Await.until("the test continues", isFound::isDone);
+                retry.reply().ok();
+                return isFound.join();
             }));
         }
 
