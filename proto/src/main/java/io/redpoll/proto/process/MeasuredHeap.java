@@ -1,6 +1,7 @@
 package io.redpoll.proto.process;
 
 import java.util.Arrays;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /// Checks the real use of the heap before an owner of the [HeapBudget] grows. Safe for any thread.
@@ -14,6 +15,9 @@ public final class MeasuredHeap {
 
     /// The rest of the heap is for the young generation and for the small objects of other threads.
     private static final long USED_BYTES_MAX = HEAP_BYTES - Math.clamp(12L << 20, HEAP_BYTES / 16, HEAP_BYTES / 4);
+
+    /// Above this, even small charges are refused. Only memory that nobody is charged for fills the heap that far.
+    private static final long EXHAUSTED_BYTES = USED_BYTES_MAX + (HEAP_BYTES - USED_BYTES_MAX) / 3;
 
     /// The margin above the ceiling can take this much of the heap.
     private static final long MISSING_BYTES_MAX = 16 << 20;
@@ -29,20 +33,33 @@ public final class MeasuredHeap {
 
     private static volatile long refusedAtNs = System.nanoTime() - PAUSE_NS;
 
+    private static volatile boolean isExhausted;
+
     private MeasuredHeap() {}
 
     /// Whether an owner may keep a charge that it has just made. Cheap unless the heap is nearly full.
     ///
     /// @param ownerBytes all that the owner has charged, including `newBytes`
     public static boolean allowsGrowth(long ownerBytes, long newBytes) {
-        if (ownerBytes / STEP_BYTES <= (ownerBytes - newBytes) / STEP_BYTES
-                || usedBytes() + newBytes <= usedBytesMax()) {
+        if (ownerBytes / STEP_BYTES > (ownerBytes - newBytes) / STEP_BYTES) {
+            return fits(usedBytesMax() - newBytes);
+        }
+        // Charges that are released again never reach a step, but what they leave behind adds up. So they are sampled.
+        if (isExhausted || ThreadLocalRandom.current().nextInt(STEP_BYTES) < newBytes) {
+            isExhausted = !fits(EXHAUSTED_BYTES);
+        }
+        return !isExhausted;
+    }
+
+    /// Like [#usesAtMost(long)], but with a pause between garbage collections that do not help.
+    private static boolean fits(long bytes) {
+        if (usedBytes() <= bytes) {
             return true;
         }
         if (System.nanoTime() - refusedAtNs < PAUSE_NS) {
             return false;
         }
-        boolean fits = usesAtMost(usedBytesMax() - newBytes);
+        boolean fits = usesAtMost(bytes);
         if (!fits) {
             refusedAtNs = System.nanoTime();
         }
