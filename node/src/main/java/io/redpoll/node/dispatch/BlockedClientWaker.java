@@ -264,7 +264,7 @@ final class BlockedClientWaker {
         for (int slot : wait.otherSlots()) {
             held.add(slot);
         }
-        if (!held.tryLockAdded()) {
+        if (!held.tryLockAddedUnlessSlow()) {
             longCommands.whenOneEnds(waits.postpone(queue));
             if (!held.isAwaitingSlowCommand()) {
                 retrySoon(wait, queue);

@@ -26,6 +26,7 @@ final class HeldSlots {
     private final LongCommands longCommands;
     private boolean isPatient;
     private boolean isOfWorker;
+    private boolean avoidsSlowCommands;
 
     /// Whether the last attempt to lock failed because this thread must back off: another thread
     /// [wants][SlotLocks#isWanted()] a lock that this thread holds, or this thread has waited too long.
@@ -113,7 +114,7 @@ final class HeldSlots {
     private boolean await(int slot, boolean holdsOthers) {
         long begunNs = System.nanoTime();
         do {
-            if (!isPatient && !longCommands.isAnyOverdue() && locks.isHeldForLong(slot)) {
+            if ((avoidsSlowCommands || (!isPatient && !longCommands.isAnyOverdue())) && locks.isHeldForLong(slot)) {
                 busySlot = slot;
                 return false;
             }
@@ -288,6 +289,16 @@ final class HeldSlots {
             }
         }
         return true;
+    }
+
+    /// Like [#tryLockAdded()], but even a [patient][#bePatient()] thread does not wait for a slow command.
+    boolean tryLockAddedUnlessSlow() {
+        avoidsSlowCommands = true;
+        try {
+            return tryLockAdded();
+        } finally {
+            avoidsSlowCommands = false;
+        }
     }
 
     private void unlockAdded() {

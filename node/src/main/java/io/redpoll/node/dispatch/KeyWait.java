@@ -147,7 +147,7 @@ final class KeyWait implements Waiting {
     /// Each key has a turn of the event loop, so that it serves other clients between thousands of them.
     private void retryNext(Iterator<KeyWaits.Queue> queues) {
         var delayMs = awaited.nextRetryMs();
-        if (delayMs == null || session.waiting() != this) {
+        if (delayMs == null || isOver()) {
             return;
         }
         if (queues.hasNext() && delayMs.getAsLong() <= 0) {
@@ -156,6 +156,10 @@ final class KeyWait implements Waiting {
         } else {
             scheduleRetry();
         }
+    }
+
+    private synchronized boolean isOver() {
+        return request == null;
     }
 
     /// Called after a retry that has not ended the wait. A retry takes time for all keys of the command, so the
@@ -262,7 +266,7 @@ final class KeyWait implements Waiting {
             pendingRetries.forEach(waits::retry);
             pendingRetries = null;
         }
-        return request == null;
+        return isOver();
     }
 
     /// Returns false if another thread still serves the client.

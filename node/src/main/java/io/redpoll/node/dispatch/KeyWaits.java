@@ -51,8 +51,8 @@ final class KeyWaits {
         }
     }
 
-    /// One wait in one queue. A removed entry keeps its link to the next one, so that an iteration that has reached it
-    /// can continue.
+    /// One wait in one queue. A removed entry keeps its link to the previous one, so that an iteration that has
+    /// reached it can continue. The link to the next one would keep all later waits in the heap.
     static final class Entry {
         final KeyWait wait;
         private final Queue queue;
@@ -151,6 +151,7 @@ final class KeyWaits {
             behind.previous = before;
         }
         entry.left = true;
+        entry.next = null;
         queue.failingOnDeletion -= entry.wait.awaited().failsWithoutKey() ? 1 : 0;
         entriesOfSlot.getAndDecrement(queue.slot);
         if (queue.first == null) {
@@ -182,11 +183,11 @@ final class KeyWaits {
 
     /// The next entry whose client still waits.
     synchronized @Nullable Entry after(Entry entry) {
-        var next = entry.next;
-        while (next != null && next.left) {
-            next = next.next;
+        var before = entry;
+        while (before != null && before.left) {
+            before = before.previous;
         }
-        return next;
+        return before == null ? entry.queue.first : before.next;
     }
 
     /// Whether a client in the queue gets an error if the key is deleted.

@@ -24,9 +24,12 @@ import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Await;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,6 +93,26 @@ class KeyWaitsTest {
             }
             return look(call, key);
         }
+    }
+
+    /// A thread that serves the clients of a key may stay at one of them for long.
+    @Test
+    void finishedWaitKeepsNoLaterOneInTheHeap() {
+        var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
+        var waits = dispatch.keyWaits();
+        for (int i = 0; i < 3; i++) {
+            loop.client(dispatch).ask("BLPOP foo 0");
+        }
+        var current = Objects.requireNonNull(waits.first(waits.queues(0).getFirst()));
+        var later = new WeakReference<>(waits.after(current));
+
+        waits.all().subList(0, 2).forEach(KeyWait::cancel);
+
+        Await.until("the later one is collected", () -> {
+            System.gc();
+            return later.refersTo(null);
+        });
+        assertEquals(waits.all().getFirst(), Objects.requireNonNull(waits.after(current)).wait);
     }
 
     @Test
