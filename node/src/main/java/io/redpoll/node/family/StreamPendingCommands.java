@@ -143,7 +143,7 @@ public final class StreamPendingCommands implements Family {
             throw noKeyOrGroup(call);
         }
         var asked = new Claim(call, stream.nowMs());
-        call.expect(asked.ids.length * stream.lookupSteps());
+        call.expect(asked.ids.length * stream.replySteps());
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
         delivery.reserve(asked.ids.length + 2L); // also for the consumer and its record
@@ -336,7 +336,7 @@ public final class StreamPendingCommands implements Family {
         if (group == null) {
             throw noKeyOrGroup(call);
         }
-        call.expect((StreamDelivery.STEPS_TO_DELIVER + stream.lookupSteps()) * Math.min(count, group.pendingCount()));
+        call.expect((StreamDelivery.STEPS_TO_DELIVER + stream.replySteps()) * Math.min(count, group.pendingCount()));
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
         delivery.reserve(Math.min(count, group.pendingCount()));

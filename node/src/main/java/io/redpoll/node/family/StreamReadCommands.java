@@ -295,38 +295,41 @@ public final class StreamReadCommands implements Family {
         ///
         /// @param only the one stream that will be read; null for all
         void expect(Call call, @Nullable Slice only) {
-            if (count > 0 && count <= ENTRIES_COUNTED / streams && !isClaim()) {
-                return;
-            }
             long wanted = count == 0 ? Long.MAX_VALUE : count;
-            long entries = 0;
-            long searched = 0;
+            long steps = 0;
             for (int i = 0; i < streams; i++) {
                 var key = call.at(firstKey + i);
-                if (only != null && !key.sameAs(only)) {
+                var stream = call.streams();
+                if ((only != null && !key.sameAs(only)) || !stream.open(key)) {
                     continue;
                 }
-                var stream = call.streams();
-                var group = stream.open(key) ? stream.content().group(call.at(groupAt)) : null;
-                if (group != null && isClaim()) {
+                long entrySteps = StreamDelivery.STEPS_TO_DELIVER + stream.replySteps();
+                if (wanted <= Call.STEPS_ON_LOOP_MAX / entrySteps / streams && !isClaim()) {
+                    continue;
+                }
+                var group = stream.content().group(call.at(groupAt));
+                if (group == null) {
+                    continue;
+                }
+                if (isClaim()) {
                     call.expect(group.pendingCount() / PENDING_IN_A_STEP);
                 }
-                if (group != null && after[i] == null && isClaim() && IdleEntries.isAny(stream, group, minIdleMs)) {
-                    searched += group.pendingCount();
-                    call.expect(searched / PENDING_IN_A_STEP); // before the next search, which may take as long
-                    entries += Math.min(wanted, group.pendingCount());
+                if (after[i] == null && isClaim() && IdleEntries.isAny(stream, group, minIdleMs)) {
+                    steps += group.pendingCount() / PENDING_IN_A_STEP
+                            + entrySteps * Math.min(wanted, group.pendingCount());
                 }
-                if (group != null && after[i] == null && !group.last().equals(StreamId.MAX)) {
+                if (after[i] == null && !group.last().equals(StreamId.MAX)) {
                     var fresh = stream.entries(group.last().next(), StreamId.MAX);
                     for (int seen = 0; seen < Math.min(wanted, ENTRIES_COUNTED) && fresh.next(); seen++) {
-                        entries++;
+                        steps += entrySteps;
+                        call.expect(steps); // counting wide entries takes long, too
                     }
-                } else if (group != null && after[i] != null) {
+                } else if (after[i] != null) {
                     var consumer = group.consumer(call.at(groupAt + 1));
-                    entries += consumer == null ? 0 : Math.min(wanted, consumer.pendingCount());
+                    steps += consumer == null ? 0 : entrySteps * Math.min(wanted, consumer.pendingCount());
                 }
+                call.expect(steps);
             }
-            call.expect(StreamDelivery.STEPS_TO_DELIVER * entries + searched / PENDING_IN_A_STEP);
         }
 
         /// Tries again after a key was changed. The call may name that key several times, with different ids.

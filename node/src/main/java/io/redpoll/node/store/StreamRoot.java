@@ -15,7 +15,8 @@ import io.redpoll.proto.bytes.Memory;
 ///        72  long  consumer groups: [NamedBlocks], or 0
 ///        80  long  producers that add entries only once: [StreamProducers], or 0
 ///        88  id    of the only chunk
-///       104  long  fields of the widest entry that was ever added
+///       104  int   fields of the widest entry that was ever added
+///       108  int   bytes of the fields and values of the largest one
 ///       112        the only chunk: a [StreamChunk]
 /// id      long milliseconds · long number within them
 /// ```
@@ -38,6 +39,7 @@ final class StreamRoot {
     private static final int PRODUCERS = 80;
     private static final int CHUNK_ID = 88;
     private static final int WIDEST = 104;
+    private static final int LARGEST = 108;
 
     private StreamRoot() {}
 
@@ -82,12 +84,17 @@ final class StreamRoot {
         Memory.putLong(root + ADDED, added);
     }
 
-    static long widest(long root) {
-        return Memory.getLong(root + WIDEST);
+    static int widest(long root) {
+        return Memory.getInt(root + WIDEST);
     }
 
-    static void setWidest(long root, long fields) {
-        Memory.putLong(root + WIDEST, fields);
+    static int largest(long root) {
+        return Memory.getInt(root + LARGEST);
+    }
+
+    static void noteEntry(long root, int fields, long bytes) {
+        Memory.putInt(root + WIDEST, Math.max(widest(root), fields));
+        Memory.putInt(root + LARGEST, Math.clamp(bytes, largest(root), Integer.MAX_VALUE));
     }
 
     static long chunks(long root) {

@@ -28,6 +28,8 @@ public final class Streams {
     private static final int ENTRY_NUMBERS = 12;
 
     private static final int FIELDS_SKIPPED_IN_A_STEP = 10;
+    private static final int FIELDS_WRITTEN_IN_A_STEP = 2;
+    private static final int BYTES_WRITTEN_IN_A_STEP = 200;
 
     private final Access access;
     private final KeyTable table;
@@ -160,6 +162,12 @@ public final class Streams {
         return StreamRoot.widest(root()) / FIELDS_SKIPPED_IN_A_STEP;
     }
 
+    /// Like [#lookupSteps()], for finding an entry and writing it to a reply.
+    public long replySteps() {
+        return StreamRoot.widest(root()) / FIELDS_WRITTEN_IN_A_STEP
+                + StreamRoot.largest(root()) / BYTES_WRITTEN_IN_A_STEP;
+    }
+
     /// Creates an empty stream at the claimed key, which does not exist.
     public void create() {
         table.create(key, KIND, StreamRoot.BYTES, Strings.NO_EXPIRY);
@@ -194,7 +202,8 @@ public final class Streams {
     /// @param words returns the field names and values in alternation, starting at index `from`
     public void append(StreamId id, IntFunction<Slice> words, int from, int pairs) {
         changes++;
-        if (!goToLastChunk() || isFull(textBytes(words, from, pairs), pairs)) {
+        long textBytes = textBytes(words, from, pairs);
+        if (!goToLastChunk() || isFull(textBytes, pairs)) {
             addChunk(id, words, from, pairs);
         } else {
             appendToChunk(id, words, from, pairs);
@@ -204,7 +213,7 @@ public final class Streams {
             StreamRoot.setId(root, StreamRoot.FIRST, id.ms(), id.seq());
         }
         StreamRoot.setLength(root, StreamRoot.length(root) + 1);
-        StreamRoot.setWidest(root, Math.max(StreamRoot.widest(root), pairs));
+        StreamRoot.noteEntry(root, pairs, textBytes);
         StreamRoot.setAdded(root, incremented(StreamRoot.added(root)));
         StreamRoot.setId(root, StreamRoot.LAST, id.ms(), id.seq());
     }

@@ -42,6 +42,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -72,6 +73,9 @@ class UnderestimatedWorkTest {
 
     /// The result of serving HELDWAIT.
     private final CompletableFuture<Boolean> isFound = new CompletableFuture<>();
+
+    /// How often RETRYWAIT was asked for the time of its next retry.
+    private final AtomicInteger retries = new AtomicInteger();
 
     @BeforeEach
     void declareCommands() {
@@ -225,6 +229,40 @@ class UnderestimatedWorkTest {
         assertTrue(snapshot.run());
     }
 
+    @Test
+    void pushOnAWorkerDoesNotWaitForTheDestinationOfABlockedClient() {
+        var consumer = loop.client(dispatch);
+        consumer.ask("BLMOVE jobs done LEFT LEFT 0");
+        int slot = Slice.of("done").slot();
+        var slowCommand = dispatch.longCommands().begin(false);
+        keyspace.locks().forLongCommands().lock(slot);
+        try {
+            var producer = loop.client(dispatch);
+            producer.allowWorkers();
+
+            assertEquals("", producer.ask("RPUSH jobs" + " a".repeat(5_000)));
+            assertEquals(":5000", producer.awaitReply());
+        } finally {
+            keyspace.locks().unlock(slot);
+            slowCommand.end();
+        }
+        assertEquals("$1\r\na", consumer.awaitReply());
+    }
+
+    @Test
+    void timedRetriesEndWhenTheClientLeavesBetweenTwoKeys() {
+        var client = loop.client(dispatch);
+        client.ask("RETRYWAIT k");
+        var wait = Objects.requireNonNull(client.session.waiting());
+        loop.turnLater();
+        int retriesBefore = retries.get();
+
+        wait.cancel();
+        loop.turnLater();
+
+        assertEquals(retriesBefore, retries.get());
+    }
+
     /// Its other keys are not locked, so it must not even look at their size.
     @Test
     void blockedClientIsServedAtOnceIfOnlyItsOtherKeyIsLarge() {
@@ -249,6 +287,27 @@ class UnderestimatedWorkTest {
 
         assertEquals("", client.ask("SORT list BY weight* ALPHA LIMIT 0 1"));
         assertEquals("*1\r\n$1\r\n1", client.awaitReply());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "XCLAIM s g d 0 1-1 1-1 1-1 1-1",
+                "XAUTOCLAIM s g d 0 0",
+                "XREADGROUP GROUP g c COUNT 10 STREAMS s 0",
+                "XREADGROUP GROUP other c COUNT 10 STREAMS s >"
+            })
+    void deliveryOfLargeStreamEntriesMovesToAWorker(String command) {
+        var client = loop.client(dispatch);
+        for (int i = 1; i <= 4; i++) {
+            client.ask("XADD s 1-" + i + " f " + "x".repeat(600_000));
+        }
+        List.of("XGROUP CREATE s g 0", "XGROUP CREATE s other 0", "XREADGROUP GROUP g c STREAMS s >")
+                .forEach(client::ask);
+        client.allowWorkers();
+
+        assertEquals("", client.ask(command));
+        assertTrue(client.awaitReply().length() > 2_400_000);
     }
 
     @Test
@@ -446,6 +505,20 @@ class UnderestimatedWorkTest {
                 retry.reply().ok();
                 return isFound.join();
             }));
+        }
+
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command retryWait = reads("retrywait key")
+                .does("Waits for ever, and is always due for a retry.")
+                .since("1.0.0", "O(1)")
+                .by(this::retryWait);
+
+        void retryWait(Call call) {
+            call.control()
+                    .await(
+                            call,
+                            new AwaitedKeys(
+                                    1, 1, Type.STRING, 0, false, () -> -retries.incrementAndGet(), (_, _) -> false));
         }
 
         private static void work(long ns) {
