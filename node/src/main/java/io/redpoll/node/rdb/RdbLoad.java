@@ -37,6 +37,7 @@ public final class RdbLoad {
     private long sum;
     private long summed;
     private int database;
+    private String streamDatabase = "0";
     private @Nullable SavedPosition position;
     private BooleanSupplier givenUp = () -> false;
 
@@ -150,6 +151,18 @@ public final class RdbLoad {
         }
     }
 
+    /// The database in which the replication stream continues after the file. A Redis replica sends no SELECT for
+    /// it.
+    ///
+    /// @throws IOException if there is no such database here
+    public int streamDatabase() throws IOException {
+        int number = streamDatabase.matches("[0-9]{1,9}") ? Integer.parseInt(streamDatabase) : -1;
+        if (number < 0 || number >= keyspace.databases()) {
+            throw new IOException("the master writes to a database that does not exist here (databases)");
+        }
+        return number;
+    }
+
     private static boolean isEntry(int code) {
         return code < RdbOpcode.SLOT_INFO || RdbPartLoader.isAttribute(code);
     }
@@ -167,6 +180,7 @@ public final class RdbLoad {
             case "redis-ver" -> LOG.log(Level.INFO, "Loading RDB produced by version {0}", text);
             case "valkey-ver" -> LOG.log(Level.INFO, "Loading RDB produced by Valkey version {0}", text);
             case "ctime" -> age(text);
+            case "repl-stream-db" -> streamDatabase = text;
             case SavedPosition.FIELD -> {
                 position = SavedPosition.parse(text);
                 loaders.keepExpired(); // replicas have these keys, too, and must be told when they are deleted

@@ -35,6 +35,7 @@ import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -214,8 +215,10 @@ public final class Recovery implements AutoCloseable {
     /// because that server decides when they are deleted.
     ///
     /// @param givenUp checked from time to time; if true, the load fails
+    /// @param streamDatabase gets the [database of the next command][RdbLoad#streamDatabase()]
     /// @return the source texts of the libraries of functions in the file
-    public List<byte[]> loadReceived(Path path, Keyspace into, BooleanSupplier givenUp) throws IOException {
+    public List<byte[]> loadReceived(Path path, Keyspace into, BooleanSupplier givenUp, IntConsumer streamDatabase)
+            throws IOException {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             if (!RdbHeader.isAt(mapped.address(), mapped.byteSize())) {
@@ -225,6 +228,7 @@ public final class Recovery implements AutoCloseable {
             load.endIf(givenUp);
             var received = new ReceivedLibraries();
             run(load, received::add);
+            streamDatabase.accept(load.streamDatabase());
             return received.texts();
         }
     }

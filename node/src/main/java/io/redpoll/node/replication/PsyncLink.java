@@ -26,7 +26,10 @@ import java.nio.channels.Channels;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -284,12 +287,13 @@ final class PsyncLink implements MasterLink {
     private void replaceAll(MasterConnection open, RedisPosition next) throws IOException, InterruptedException {
         fullRetryMs = Math.clamp(fullRetryMs * 2, RETRY_MS_MAX, FULL_RETRY_MS_MAX);
         var path = data.recovery().receivedRdb();
+        var database = new AtomicInteger();
         try {
             receiveFile(open, path);
             var alive = Thread.ofVirtual().name("master-ack").start(() -> showLife(open));
             var fresh = data.recovery().newKeyspace();
             try {
-                if (!replaceAll(path, fresh, next)) {
+                if (!replaceAll(path, fresh, next, database::set)) {
                     throw new IOException("replication was ended");
                 }
             } finally {
@@ -299,23 +303,25 @@ final class PsyncLink implements MasterLink {
         } finally {
             shared.disk().delete(path);
         }
-        position = next;
+        position = next.after(0, database.get());
         LOG.log(Level.INFO, "MASTER <-> REPLICA sync: {0} keys as of offset {1} of {2}", new Object[] {
             Long.toString(data.keys()), Long.toString(next.offset()), leader
         });
     }
 
     /// @return false if it was cancelled, so that nothing was changed
-    private boolean replaceAll(Path path, Keyspace fresh, RedisPosition next) throws IOException, InterruptedException {
+    private boolean replaceAll(Path path, Keyspace fresh, RedisPosition next, IntConsumer database)
+            throws IOException, InterruptedException {
         boolean[] isFull = {false};
+        BooleanSupplier givenUp = () -> {
+            // An empty file must reach the check for a master that has lost its data.
+            isFull[0] = !data.recovery().hasRoomFor(0) && hasKeys(fresh);
+            return stopped || isFull[0];
+        };
         List<byte[]> libraries;
         fresh.loadLimit().beginReplication();
         try {
-            libraries = data.recovery().loadReceived(path, fresh, () -> {
-                // An empty file must reach the check for a master that has lost its data.
-                isFull[0] = !data.recovery().hasRoomFor(0) && hasKeys(fresh);
-                return stopped || isFull[0];
-            });
+            libraries = data.recovery().loadReceived(path, fresh, givenUp, database);
         } catch (IOException | ReplicaFullException e) {
             if (!isFull[0] && !fresh.loadLimit().isExceeded()) {
                 throw e;
@@ -323,7 +329,8 @@ final class PsyncLink implements MasterLink {
             fresh.deleteAll();
             fresh.loadLimit().beginReplication();
             return new DataReplacement(data, fresh, newEpoch())
-                    .runAfterDeletion(() -> data.recovery().loadReceived(path, fresh, () -> false), () -> stopped);
+                    .runAfterDeletion(
+                            () -> data.recovery().loadReceived(path, fresh, () -> false, database), () -> stopped);
         }
         requireData(fresh, libraries, next);
         return new DataReplacement(data, fresh, newEpoch()).run(libraries, () -> stopped);

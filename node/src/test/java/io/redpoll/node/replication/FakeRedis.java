@@ -18,7 +18,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 /// A fake master with Redis's replication protocol, whose stream the test writes.
 final class FakeRedis implements AutoCloseable {
     static final String ID = "0123456789".repeat(4);
-    private static final String EMPTY_FILE = "REDIS0009\u00ff" + "\0".repeat(8);
 
     private final ServerSocket server = new ServerSocket(Ports.take(), 10, InetAddress.getLoopbackAddress());
     private final BlockingQueue<Link> links = new LinkedBlockingQueue<>();
@@ -36,7 +35,15 @@ final class FakeRedis implements AutoCloseable {
     record Link(Socket socket, String id, String offset) implements AutoCloseable {
         /// Sends an empty data set as of offset 0.
         Link sendEmptyFile() throws IOException {
-            send("+FULLRESYNC " + ID + " 0\r\n$" + EMPTY_FILE.length() + "\r\n" + EMPTY_FILE);
+            return sendFile("");
+        }
+
+        /// Sends an RDB file as of offset 0.
+        ///
+        /// @param content the bytes between the header and the end
+        Link sendFile(String content) throws IOException {
+            var file = "REDIS0009" + content + "\u00ff" + "\0".repeat(8);
+            send("+FULLRESYNC " + ID + " 0\r\n$" + file.length() + "\r\n" + file);
             return this;
         }
 

@@ -72,6 +72,16 @@ class RedisStreamTest {
         assertEquals("[[$1-1, [$f, $v]], [$1-2, [$f, $v]]]", ours.ask("XRANGE s - +"));
     }
 
+    /// A Redis replica passes on the stream of its master, so no SELECT follows its file.
+    @Test
+    void theStreamBeginsInTheDatabaseThatTheFileNames() throws IOException {
+        var auxiliaryField = "\u00fa\u000erepl-stream-db\u00c0\u0003";
+        master.nextLink().sendFile(auxiliaryField).send(command("SET key 1"));
+
+        ours.ask("SELECT 3");
+        awaitReply("$1", "GET key");
+    }
+
     @Test
     void keysExpireWhenTheMasterSaysSo() throws IOException {
         var link = master.nextLink().sendEmptyFile();
