@@ -1,15 +1,14 @@
 package io.redpoll.node.server;
 
-import com.sun.management.UnixOperatingSystemMXBean;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.unix.UnixChannel;
+import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.net.Socket;
 import java.nio.channels.DatagramChannel;
 import java.util.Queue;
@@ -42,7 +41,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     private final Queue<Channel> displaceable = new ConcurrentLinkedQueue<>();
 
     AcceptedSockets(Runnable onRefusal) {
-        this(descriptorsMax(), HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 4), onRefusal);
+        this(FileDescriptors.MAX, HeapBudget.CLIENTS.open(HeapBudget.CLIENTS.bytesMax() / 4), onRefusal);
         initializeSocketClasses();
     }
 
@@ -60,12 +59,6 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         this.descriptorLimit = descriptorsMax - Math.min(DESCRIPTORS_RESERVED, descriptorsMax / 3);
         this.queued = queued;
         this.onRefusal = onRefusal;
-    }
-
-    static long descriptorsMax() {
-        return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-                ? unix.getMaxFileDescriptorCount()
-                : Long.MAX_VALUE;
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.OutputLimits;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.security.Users;
+import io.redpoll.proto.net.FileDescriptors;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +20,7 @@ public final class ConfiguredLimits implements ServerLimits {
     /// File descriptors that clients cannot take: for libraries, data files, and connections between nodes.
     private static final int DESCRIPTORS_RESERVED = 400;
 
-    private final int clientsPossible =
-            Math.clamp(AcceptedSockets.descriptorsMax() - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
+    private final int clientsPossible = Math.clamp(FileDescriptors.MAX - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
     private volatile ServerConfig server;
 
     private final KeyspaceConfig keyspace;
@@ -39,7 +39,7 @@ public final class ConfiguredLimits implements ServerLimits {
                     new Object[] {
                         Integer.toString(server.clientsMax()),
                         Integer.toString(clientsPossible),
-                        Long.toString(AcceptedSockets.descriptorsMax())
+                        Long.toString(FileDescriptors.MAX)
                     });
             server = ServerConfig.reduceClients(config, clientsPossible);
         }

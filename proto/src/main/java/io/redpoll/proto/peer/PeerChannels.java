@@ -19,6 +19,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
+import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.net.JdkSslHandler;
@@ -127,6 +128,7 @@ public final class PeerChannels {
 
     private Channel socket(String host, String request) {
         Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
+        FileDescriptors.keepReserve(socket);
         var encryption = tls.get();
         if (encryption != null) {
             socket.pipeline()

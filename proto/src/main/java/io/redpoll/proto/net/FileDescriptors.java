@@ -1,0 +1,31 @@
+package io.redpoll.proto.net;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.unix.UnixChannel;
+import java.lang.management.ManagementFactory;
+
+/// The limit on the open files of this process.
+public final class FileDescriptors {
+    /// `Long.MAX_VALUE` if the system does not tell.
+    public static final long MAX =
+            ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+                    ? unix.getMaxFileDescriptorCount()
+                    : Long.MAX_VALUE;
+
+    private static final int RESERVED_FOR_FILES = 32;
+
+    private FileDescriptors() {}
+
+    /// Closes a new outgoing socket if it has one of the last descriptors, which data files need. The kernel always
+    /// assigns the lowest free one.
+    ///
+    /// @throws ChannelException if it was closed
+    public static void keepReserve(Channel socket) {
+        if (socket instanceof UnixChannel unix && unix.fd().intValue() >= MAX - Math.min(RESERVED_FOR_FILES, MAX / 8)) {
+            socket.unsafe().closeForcibly(); // it has no event loop yet
+            throw new ChannelException("Too many open files");
+        }
+    }
+}
