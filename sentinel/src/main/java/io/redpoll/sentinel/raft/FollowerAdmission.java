@@ -92,7 +92,7 @@ final class FollowerAdmission {
             }
             throw new IOException("this sentinel gets more entries than its heap can hold");
         }
-        var reply = server.appendEntries(request);
+        var reply = appendOrChargeMembers(request);
         if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             if (replacedCount > 0) {
                 memberLists.add(Math.toIntExact(REPLACED_ENTRY_BYTES * replacedCount));
@@ -101,6 +101,18 @@ final class FollowerAdmission {
             request.getEntriesList().forEach(this::charge);
         }
         return reply;
+    }
+
+    /// Ratis keeps the lists of members even if it cannot write their entries.
+    private AppendEntriesReplyProto appendOrChargeMembers(AppendEntriesRequestProto request) throws IOException {
+        try {
+            return server.appendEntries(request);
+        } catch (IOException | RuntimeException failed) {
+            request.getEntriesList().stream()
+                    .filter(LogEntryProto::hasConfigurationEntry)
+                    .forEach(entry -> memberLists.add(entry.getSerializedSize()));
+            throw failed;
+        }
     }
 
     /// After an entry that is out of order, Ratis would refuse all further ones.
@@ -207,9 +219,8 @@ final class FollowerAdmission {
         if (!memberLists.hasRoom() || division().getStateMachine().getLifeCycleState() != LifeCycle.State.RUNNING) {
             throw new IOException("this sentinel cannot take another snapshot yet");
         }
-        var reply = server.installSnapshot(request);
         memberLists.add(members.getSerializedSize());
-        return reply;
+        return server.installSnapshot(request);
     }
 
     /// A snapshot is one file, and always fits one request. Ratis makes paths of the file's name and the request's

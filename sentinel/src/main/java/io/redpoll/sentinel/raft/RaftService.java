@@ -43,6 +43,9 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     /// An election has a thread for each member that does not answer, even after the next election has begun.
     private static final long ELECTION_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    /// A transfer of the leadership has a thread until the successor answers, even after its own timeout.
+    private static final long TRANSFER_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(25);
+
     private final RaftServer server;
     private final EntryAdmission admission;
     private final FollowerAdmission follower;
@@ -53,6 +56,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
 
     private final AtomicLong candidateTerm = new AtomicLong();
     private long nextElectionNs = System.nanoTime();
+    private long nextTransferNs = nextElectionNs;
 
     RaftService(RaftServer server, Supplier<ControlState> state) {
         this.server = server;
@@ -200,7 +204,15 @@ final class RaftService extends RaftGrpc.RaftImplBase {
         var transfer = parse(TransferLeadershipRequestProto.getDefaultInstance(), bytes);
         RaftMessages.checkClientHeader(transfer.getRpcRequest());
         RaftMessages.checkId(transfer.getNewLeader().getId());
+        admitTransfer();
         return await(server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer)), timeoutMs);
+    }
+
+    private synchronized void admitTransfer() throws IOException {
+        if (System.nanoTime() - nextTransferNs < 0) {
+            throw new IOException("it has just begun a transfer of the leadership");
+        }
+        nextTransferNs = System.nanoTime() + TRANSFER_PAUSE_NS;
     }
 
     private static RaftClientReply await(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {

@@ -13,6 +13,7 @@ import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -29,6 +30,7 @@ import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.rpc.CallId;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.MD5FileUtil;
@@ -135,8 +137,27 @@ class ForgedMessagesTest {
         });
     }
 
+    @Test
+    void listsOfMembersCountEvenIfTheirAppendFails() throws Exception {
+        var real = member.group.division().getRaftServer();
+        var follower = admission((RaftServer) Proxy.newProxyInstance(
+                RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, (_, method, arguments) -> {
+                    if (method.getName().equals("appendEntries")) {
+                        throw new IOException("the log is broken");
+                    }
+                    return method.invoke(real, arguments);
+                }));
+        var request = request(0, members(), -1).toByteString();
+
+        assertRefused("the log is broken", () -> follower.append(request.asReadOnlyByteBuffer()));
+        assertRefused("more entries", () -> follower.append(request.asReadOnlyByteBuffer()));
+    }
+
     private FollowerAdmission newAdmission() throws IOException {
-        var server = member.group.division().getRaftServer();
+        return admission(member.group.division().getRaftServer());
+    }
+
+    private static FollowerAdmission admission(RaftServer server) {
         return new FollowerAdmission(
                 server, ControlState::empty, new EntryRate(1, MonotonicClock.SYSTEM), new StateLimits(1 << 10));
     }
