@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;
@@ -8,6 +9,7 @@ import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /// Replaces the sentinels' Raft leader without waiting for the election timeout, if it has crashed. It often does so
 /// together with a master, because the sentinels run inside nodes or on their machines.
@@ -47,7 +49,8 @@ final class EarlyRaftElection {
         }
         health.downOnlyHere().ifPresent(node -> {
             resignedAtNs = clock.nowNs();
-            replace(group.self(), "does not reach " + node.getHost() + ":" + node.getPort());
+            var reaching = addresses(health.sentinelsReaching(node));
+            replace(group.self(), reaching::contains, "does not reach " + node.getHost() + ":" + node.getPort());
         });
     }
 
@@ -61,18 +64,22 @@ final class EarlyRaftElection {
         if (leader == null || leader.equals(group.self())) {
             return isUrgent;
         }
-        var crashed = health.crashedSentinels().stream()
-                .map(sentinel -> new Member(sentinel.getHost(), sentinel.getPort()))
-                .toList();
+        var crashed = addresses(health.crashedSentinels());
         if (!crashed.contains(leader)) {
             aliveInTerm = term;
             return false;
         }
         if ((isUrgent || term == aliveInTerm) && term != triedInTerm && isFirstExcept(crashed)) {
             triedInTerm = term;
-            replace(leader, "has crashed");
+            replace(leader, _ -> true, "has crashed");
         }
         return isUrgent;
+    }
+
+    private static List<Member> addresses(List<SentinelEntry> sentinels) {
+        return sentinels.stream()
+                .map(sentinel -> new Member(sentinel.getHost(), sentinel.getPort()))
+                .toList();
     }
 
     private boolean isFirstExcept(List<Member> crashed) {
@@ -82,10 +89,10 @@ final class EarlyRaftElection {
                 .anyMatch(group.self()::equals);
     }
 
-    private void replace(Member leader, String reason) {
+    private void replace(Member leader, Predicate<Member> isSuitable, String reason) {
         Thread.ofVirtual().name("election").start(() -> {
             try {
-                group.startElection(leader)
+                group.startElection(leader, isSuitable)
                         .ifPresent(candidate -> events.note(
                                 "the sentinels' leader " + leader + " " + reason + ", electing " + candidate));
             } catch (IOException closing) {

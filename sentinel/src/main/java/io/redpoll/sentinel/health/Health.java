@@ -385,8 +385,13 @@ public final class Health implements AutoCloseable {
         return nodes.values().stream()
                 .filter(node -> node.down && clock.nowNs() - node.downSinceNs > LATER_NS)
                 .map(WatchedNode::node)
-                .filter(node -> opinions.isUpForMajority(key(node)))
+                .filter(node -> opinions.isMajority(sentinelsReaching(node).size()))
                 .findAny();
+    }
+
+    /// The other sentinels that considered a node to be up within the last second.
+    public List<SentinelEntry> sentinelsReaching(NodeEntry node) {
+        return opinions.reaching(key(node));
     }
 
     /// The nodes that are down, for requests of other sentinels.

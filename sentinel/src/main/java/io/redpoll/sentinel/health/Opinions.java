@@ -114,20 +114,28 @@ final class Opinions implements AutoCloseable {
 
     /// How many of the others considered the node to be down within the last second.
     int against(String node) {
-        return count(opinion -> opinion.down().contains(node));
+        return sentinelsWith(opinion -> opinion.down().contains(node)).size();
     }
 
-    /// Whether a majority of all sentinels, without this one, considered the node to be up within the last second.
-    boolean isUpForMajority(String node) {
-        return 2 * count(opinion -> !opinion.down().contains(node)) > others.size() + 1;
+    /// Which of the others considered the node to be up within the last second.
+    List<SentinelEntry> reaching(String node) {
+        return sentinelsWith(opinion -> !opinion.down().contains(node));
     }
 
-    private int count(Predicate<Opinion> condition) {
+    /// Whether this many are a majority of all sentinels.
+    boolean isMajority(int count) {
+        return 2 * count > others.size() + 1;
+    }
+
+    private List<SentinelEntry> sentinelsWith(Predicate<Opinion> condition) {
         long now = clock.nowNs();
-        return (int) others.values().stream()
-                .map(other -> other.last)
-                .filter(last -> last != null && now - last.askedAtNs() < FRESH_NS && condition.test(last))
-                .count();
+        return others.entrySet().stream()
+                .filter(entry -> {
+                    var last = entry.getValue().last;
+                    return last != null && now - last.askedAtNs() < FRESH_NS && condition.test(last);
+                })
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     @Override

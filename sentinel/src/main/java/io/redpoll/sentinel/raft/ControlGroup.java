@@ -470,13 +470,18 @@ public final class ControlGroup implements AutoCloseable {
     /// @return the candidate; empty if the other members are no majority
     /// @throws IOException if the candidate does not answer, or if this member is closing
     public Optional<Member> startElection(Member leader) throws IOException {
+        return startElection(leader, _ -> true);
+    }
+
+    /// Like [#startElection(Member)], as if only the suitable members answered.
+    public Optional<Member> startElection(Member leader, Predicate<Member> isSuitable) throws IOException {
         var former = configured().stream()
                 .filter(peer -> peer.member().equals(leader))
                 .findFirst();
         if (former.isEmpty()) {
             return Optional.empty();
         }
-        var replacement = replacementOf(former.get());
+        var replacement = replacementOf(former.get(), isSuitable);
         var successor = replacement.successor();
         if (successor.isPresent()) {
             replacement.startElection(successor.get());
@@ -496,7 +501,7 @@ public final class ControlGroup implements AutoCloseable {
             if (leader.isPresent() && !leader.get().id().equals(own.id())) {
                 return leader.map(Peer::member);
             }
-            var successor = replacementOf(own).successor();
+            var successor = replacementOf(own, _ -> true).successor();
             if (successor.isEmpty() || System.nanoTime() - beganNs > TimeUnit.MILLISECONDS.toNanos(LEADERSHIP_MS_MAX)) {
                 return Optional.empty();
             }
@@ -508,8 +513,8 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
-    private LeaderReplacement replacementOf(Peer leader) throws IOException {
-        return new LeaderReplacement(instance().transport, selfAsPeer(), configured(), leader);
+    private LeaderReplacement replacementOf(Peer leader, Predicate<Member> isSuitable) throws IOException {
+        return new LeaderReplacement(instance().transport, selfAsPeer(), configured(), leader, isSuitable);
     }
 
     public Timing timing() {

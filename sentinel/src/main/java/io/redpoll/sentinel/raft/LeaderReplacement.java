@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -18,7 +19,9 @@ import org.apache.ratis.server.protocol.TermIndex;
 /// section 3.10 of Ongaro's dissertation).
 ///
 /// @param members all members, with the leader
-record LeaderReplacement(RaftTransport transport, Peer self, List<Peer> members, Peer leader) {
+/// @param isSuitable which members may succeed it; they must be a majority
+record LeaderReplacement(
+        RaftTransport transport, Peer self, List<Peer> members, Peer leader, Predicate<Member> isSuitable) {
     /// A member with the last entry of its log.
     record Candidate(Peer peer, TermIndexProto last) {}
 
@@ -27,7 +30,9 @@ record LeaderReplacement(RaftTransport transport, Peer self, List<Peer> members,
     ///
     /// @return empty if the group has no majority without its leader
     Optional<Candidate> successor() throws InterruptedIOException {
-        var others = members.stream().filter(member -> !member.equals(leader)).toList();
+        var others = members.stream()
+                .filter(member -> !member.equals(leader) && isSuitable.test(member.member()))
+                .toList();
         var answers = new LinkedBlockingQueue<Optional<Candidate>>();
         others.forEach(member -> Thread.ofVirtual().name("last entry").start(() -> answers.add(ask(member))));
         var candidates = new ArrayList<Candidate>();
