@@ -31,11 +31,13 @@ record AdoptedMap(ClusterMap kept) {
     private void check() {
         var nodes = kept.getNodesList().stream().map(NodeEntry::getId).collect(Collectors.toSet());
         var members = new HashSet<String>();
+        var names = new HashSet<String>();
         var taken = new BitSet();
         for (var shard : kept.getShardsList()) {
             var slots = SlotSets.bits(shard.getSlotsList());
             boolean isSound = !slots.intersects(taken)
                     && shard.getName().matches("shard-[0-9]{1,9}")
+                    && names.add(shard.getName())
                     && members.add(shard.getMaster())
                     && shard.getReplicasList().stream().allMatch(members::add);
             if (!isSound) {

@@ -226,6 +226,12 @@ final class EntryApplier {
                         .mapToInt(shard -> numberOf(shard.getName()))
                         .max()
                         .orElse(0);
+        var monitored = state.getMonitoredList().stream()
+                .map(each -> each.getShard().getName())
+                .collect(Collectors.toSet());
+        while (monitored.contains("shard-" + number)) {
+            number++;
+        }
         return ShardEntry.newBuilder()
                 .setId(idFrom(master.getId() + ":" + number + ":" + map.getVersion()))
                 .setName("shard-" + number)

@@ -143,7 +143,10 @@ record VoterChange(ShardEntry.Builder shard) {
     /// @param before the shard before the change
     void tidy(ShardEntry before) {
         var former = nodes(before.toBuilder());
-        shard.getReplicasList().stream().filter(id -> !former.contains(id)).forEach(shard::addJoining);
+        var joining = new HashSet<>(shard.getJoiningList());
+        shard.getReplicasList().stream()
+                .filter(id -> !former.contains(id) && joining.add(id))
+                .forEach(shard::addJoining);
         keepJoining(
                 id -> shard.getStrictReplicas() > 0 && shard.getReplicasList().contains(id));
         keepLeaving(mark -> isVoter(mark.getNodeId()));

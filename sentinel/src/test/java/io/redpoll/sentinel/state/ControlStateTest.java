@@ -75,6 +75,32 @@ class ControlStateTest {
     }
 
     @Test
+    void newShardDoesNotGetTheNameOfAMonitoredMaster() {
+        accept(ControlEntry.newBuilder().setMonitor(monitor("shard-1", 6379)));
+
+        create();
+
+        assertEquals("shard-2", state.map().getShards(0).getName());
+    }
+
+    /// Only a forged snapshot has such shards.
+    @Test
+    void shardsWithTheSameNameDoNotGrowWithEachEntry() {
+        var forged = ControlSnapshot.newBuilder();
+        forged.addMonitoredBuilder().getShardBuilder().setName("m");
+        forged.addMonitoredBuilder()
+                .getShardBuilder()
+                .setName("m")
+                .setStrictReplicas(1)
+                .addReplicas(id(1));
+        var noChange = ControlEntry.newBuilder().setPart("").build();
+
+        var once = new ControlState(forged.build()).apply(noChange).state();
+
+        assertEquals(once.snapshot(), once.apply(noChange).state().snapshot());
+    }
+
+    @Test
     void oneEntryMarksSeveralNodes() {
         create();
         accept(ControlEntry.newBuilder()
