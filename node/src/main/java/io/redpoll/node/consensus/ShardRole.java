@@ -73,6 +73,11 @@ public final class ShardRole {
         /// Called before the node begins an epoch.
         void beforeEpoch(long epoch) throws IOException;
 
+        /// Runs a change of the journal that holds no slot lock. No snapshot begins meanwhile.
+        default void betweenSnapshots(Runnable change) {
+            change.run();
+        }
+
         /// Called when the first record of the epoch is in the journal. No client is served yet.
         void epochBegan();
 
@@ -299,7 +304,7 @@ public final class ShardRole {
         identity.promise(epoch, coordinator);
         node.beforeEpoch(epoch);
         // No other thread writes, because the restriction is still set.
-        journal.begin(epoch, coordinator);
+        node.betweenSnapshots(() -> journal.begin(epoch, coordinator));
         node.epochBegan();
         ledEpoch = epoch;
         node.caughtUp(true);

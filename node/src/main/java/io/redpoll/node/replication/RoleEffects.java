@@ -144,6 +144,16 @@ final class RoleEffects implements ShardRole.Node {
     }
 
     @Override
+    public void betweenSnapshots(Runnable change) {
+        data.cuts().beginApplying();
+        try {
+            change.run();
+        } finally {
+            data.cuts().endApplying();
+        }
+    }
+
+    @Override
     public void epochBegan() {
         feeds.beginEpoch();
         checks.epochBegan();
