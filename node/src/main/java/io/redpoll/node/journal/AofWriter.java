@@ -209,8 +209,7 @@ public final class AofWriter implements AutoCloseable {
             running.supersede();
         }
         long offset = journal.publishedEnd();
-        var before = pending;
-        boolean lost = reader.isLost();
+        boolean lost = reader.isLost() && !closing;
         var begun = new BaseRewrite(
                 this,
                 disk,
@@ -220,13 +219,21 @@ public final class AofWriter implements AutoCloseable {
                 journal.epochs().before(offset),
                 now,
                 lost ? journal.reader(offset, false) : null);
-        if (lost && before != null && before.reader() != null) {
-            before.reader().close();
+        if (lost || closing) {
+            closePendingReader();
         }
         rewrite = begun;
         pending = begun;
         reader.wake();
         return begun;
+    }
+
+    /// Closes the reader that was opened after a reset, unless the writer's thread has taken it over.
+    private synchronized void closePendingReader() {
+        var cut = pending;
+        if (cut != null && cut.reader() != null && cut.reader() != reader) {
+            cut.reader().close();
+        }
     }
 
     public boolean isRewriting() {
@@ -367,6 +374,7 @@ public final class AofWriter implements AutoCloseable {
     }
 
     private void release() {
+        closePendingReader();
         reader.close();
         batch.release();
         var increment = current;

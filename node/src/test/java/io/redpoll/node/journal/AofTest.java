@@ -412,6 +412,22 @@ class AofTest {
     }
 
     @Test
+    void aWriterThatIsSwitchedOffAfterAResetKeepsNoRecords() throws IOException {
+        try (var node = written()) {
+            node.journal.resetTo(1_000_000, EpochTable.EMPTY.with(12, 900_000, "leader"));
+            node.beginRewrite();
+
+            node.writer.switchOff();
+
+            int bytes = 64 << 20;
+            for (int i = 0; i < bytes >> 15; i++) {
+                node.set(0, "key", "x".repeat(1 << 15));
+            }
+            assertTrue(node.journal.memoryBytes() < bytes / 2, node.journal.memoryBytes() + " bytes");
+        }
+    }
+
+    @Test
     void afterAResetTheOldLogStaysUntilTheNewBaseIsThere() throws IOException {
         var node = written();
         node.journal.resetTo(1_000_000, EpochTable.EMPTY.with(12, 900_000, "leader"));
