@@ -114,12 +114,19 @@ public final class SentinelHosting implements AutoCloseable {
             if (isListed(newest, control.self())) {
                 start(others(newest));
             } else {
-                delete(directory);
+                deleteUnlessRunning();
             }
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "This node cannot run its sentinel: {0}", e.getMessage());
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /// A newer map may have made this node start a sentinel meanwhile.
+    private synchronized void deleteUnlessRunning() throws IOException {
+        if (sentinel == null) {
+            delete(directory);
         }
     }
 
