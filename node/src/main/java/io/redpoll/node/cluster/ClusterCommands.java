@@ -21,6 +21,7 @@ import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -177,8 +178,9 @@ public final class ClusterCommands implements Family {
         var ranges = ranges(slots);
         var reply = call.reply();
         reply.array(ranges.size());
+        var nodesOfShards = new IdentityHashMap<ShardEntry, List<NodeEntry>>();
         for (var range : ranges) {
-            var nodes = servingNodes(range.shard(), slots);
+            var nodes = nodesOfShards.computeIfAbsent(range.shard(), shard -> servingNodes(shard, slots));
             reply.array(2 + nodes.size());
             reply.integer(range.first());
             reply.integer(range.last());
