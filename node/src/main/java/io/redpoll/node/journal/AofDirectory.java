@@ -36,7 +36,8 @@ final class AofDirectory {
     /// Deletes the temporary and the outdated files. The others stay until the first base is installed.
     synchronized void open(Manifest found) throws IOException {
         for (var name : disk.list(directory)) {
-            if (name.startsWith(Manifest.TEMPORARY + prefix)) {
+            if (name.startsWith(Manifest.TEMPORARY + prefix)
+                    || name.startsWith(Manifest.TEMPORARY.repeat(2) + prefix)) {
                 disk.delete(directory.resolve(name));
             }
         }
@@ -150,6 +151,7 @@ final class AofDirectory {
                 + bytesOf(next.increments().subList(0, next.increments().size() - 1)));
     }
 
+    /// While it is written, its name has the temporary prefix twice.
     private Path preparedManifest() {
         return directory.resolve(Manifest.TEMPORARY + Manifest.nameFor(prefix) + ".next");
     }

@@ -209,10 +209,10 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
         var rest = new Manifest(base, increments, List.of());
         try {
             rest.save(disk, directory, prefix);
-            return rest;
         } catch (DiskFullException full) {
-            return this; // the history may list deleted files, as after a crash at this point
+            // The file lists deleted files until the next save, as after a crash at this point.
         }
+        return rest;
     }
 
     /// Whether a file is an increment, with its final or its temporary name.

@@ -242,6 +242,20 @@ class AofTest {
         }
     }
 
+    /// A rollback leaves such a manifest. The next increment gets the name from its history.
+    @Test
+    void historyIsForgottenEvenIfThereIsNoRoomForTheManifest() throws IOException {
+        var full = new ForwardingDisk(disk) {
+            @Override
+            public void replace(Path path, String text) throws IOException {
+                throw new DiskFullException(new IOException("No space left on device"));
+            }
+        };
+        var manifest = Manifest.parse(LOG, "file a.1.incr.aof seq 1 type i\nfile a.2.incr.aof seq 2 type h\n");
+
+        assertEquals(List.of(), manifest.withoutHistory(full, LOG, "a").history());
+    }
+
     @Test
     void anAbortedRewriteChangesNothing() throws IOException {
         try (var node = written()) {
