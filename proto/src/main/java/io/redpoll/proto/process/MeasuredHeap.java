@@ -31,7 +31,8 @@ public final class MeasuredHeap {
     /// After a refusal, owners cause no further garbage collection for this long.
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private static volatile long refusedAtNs = System.nanoTime() - PAUSE_NS;
+    private static final PausingCheck STEPS = new PausingCheck();
+    private static final PausingCheck SAMPLES = new PausingCheck();
 
     private static volatile boolean isExhausted;
 
@@ -42,28 +43,29 @@ public final class MeasuredHeap {
     /// @param ownerBytes all that the owner has charged, including `newBytes`
     public static boolean allowsGrowth(long ownerBytes, long newBytes) {
         if (ownerBytes / STEP_BYTES > (ownerBytes - newBytes) / STEP_BYTES) {
-            return fits(usedBytesMax() - newBytes);
+            return STEPS.usesAtMost(usedBytesMax() - newBytes);
         }
         // Charges that are released again never reach a step, but what they leave behind adds up. So they are sampled.
         if (isExhausted || ThreadLocalRandom.current().nextInt(STEP_BYTES) < newBytes) {
-            isExhausted = !fits(EXHAUSTED_BYTES);
+            isExhausted = !SAMPLES.usesAtMost(EXHAUSTED_BYTES);
         }
         return !isExhausted;
     }
 
-    /// Like [#usesAtMost(long)], but with a pause between garbage collections that do not help.
-    private static boolean fits(long bytes) {
-        if (usedBytes() <= bytes) {
-            return true;
+    /// Repeats a refusal for a while, instead of causing another garbage collection.
+    private static final class PausingCheck {
+        private volatile long refusedAtNs = System.nanoTime() - PAUSE_NS;
+
+        boolean usesAtMost(long bytes) {
+            if (System.nanoTime() - refusedAtNs < PAUSE_NS) {
+                return usedBytes() <= bytes;
+            }
+            boolean fits = MeasuredHeap.usesAtMost(bytes);
+            if (!fits) {
+                refusedAtNs = System.nanoTime();
+            }
+            return fits;
         }
-        if (System.nanoTime() - refusedAtNs < PAUSE_NS) {
-            return false;
-        }
-        boolean fits = usesAtMost(bytes);
-        if (!fits) {
-            refusedAtNs = System.nanoTime();
-        }
-        return fits;
     }
 
     /// Whether this many more bytes fit into the heap, and the process has room for it to grow that far.
