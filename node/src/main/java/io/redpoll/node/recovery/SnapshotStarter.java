@@ -94,12 +94,18 @@ public final class SnapshotStarter {
     public Snapshot cut(SnapshotSink sink, Runnable atTheCut) {
         applying.lock();
         try {
-            var begun = keyspace.cut(sink, atTheCut);
+            var begun = keyspace.cut(sink, () -> exclusively(atTheCut));
             current = begun;
             return begun;
         } finally {
             applying.unlock();
         }
+    }
+
+    /// Runs a change of the journal that holds no slot lock, either before or after a snapshot notes its position.
+    /// Unlike [#beginApplying()], this does not wait while a snapshot waits for a slow command.
+    public synchronized void exclusively(Runnable change) {
+        change.run();
     }
 
     public void beginApplying() {

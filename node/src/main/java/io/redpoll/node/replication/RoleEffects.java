@@ -145,12 +145,7 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public void betweenSnapshots(Runnable change) {
-        data.cuts().beginApplying();
-        try {
-            change.run();
-        } finally {
-            data.cuts().endApplying();
-        }
+        data.cuts().exclusively(change);
     }
 
     @Override
