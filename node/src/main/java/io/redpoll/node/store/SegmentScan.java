@@ -4,7 +4,7 @@ import io.redpoll.proto.bytes.Memory;
 import java.util.function.LongPredicate;
 
 /// Iterates over the records of a table in the order of their hashes, which does not change when the table grows. A
-/// record that exists during the whole iteration is returned exactly once.
+/// record that exists during the whole iteration is returned, and only once unless the table is built anew.
 ///
 /// A position is the leading [#POSITION_BITS] bits of a hash, as many as are needed to distinguish buckets. Used by one
 /// thread at a time, with the table's lock held during a step.
