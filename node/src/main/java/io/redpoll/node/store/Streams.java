@@ -164,7 +164,7 @@ public final class Streams {
 
     /// Like [#lookupSteps()], for finding an entry and writing it to a reply.
     public long replySteps() {
-        return StreamRoot.widest(root()) / FIELDS_WRITTEN_IN_A_STEP
+        return (long) StreamRoot.widest(root()) / FIELDS_WRITTEN_IN_A_STEP
                 + StreamRoot.largest(root()) / BYTES_WRITTEN_IN_A_STEP;
     }
 
