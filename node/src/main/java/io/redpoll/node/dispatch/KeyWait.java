@@ -356,7 +356,7 @@ final class KeyWait implements Waiting {
         return end(error, () -> {});
     }
 
-    /// @return false also if another thread is slow to serve the client. If that finds nothing, the wait ends then
+    /// Returns false also if another thread is slow to serve the client. If that finds nothing, the wait ends then.
     private synchronized boolean end(@Nullable CommandException error, Runnable beforeReply) {
         if (!awaitRelease()) {
             if (pendingEnd == null) {
