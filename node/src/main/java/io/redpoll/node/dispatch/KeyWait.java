@@ -253,6 +253,8 @@ final class KeyWait implements Waiting {
         return request.retain();
     }
 
+    /// Ends a claim, and does the work that other threads have left meanwhile.
+    ///
     /// @param claimed the result of [#claim]
     /// @return whether the wait is over
     synchronized boolean release(ByteBuf claimed) {
