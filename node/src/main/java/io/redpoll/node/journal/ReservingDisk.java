@@ -8,12 +8,16 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /// A disk that takes space from a [DiskReserve] when it is full: for the increments of the append-only file, for small
 /// files that are replaced as a whole, and for renaming. These also wait for a file descriptor. A failed fsync is
 /// never repeated.
 public final class ReservingDisk extends ForwardingDisk {
-    private static final long DESCRIPTOR_WAIT_NS_MAX = TimeUnit.MINUTES.toNanos(1);
+    private static final Logger LOG = Logger.getLogger(ReservingDisk.class.getName());
+
+    private static final int RETRIES_BEFORE_WARNING = 1_000;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final DiskReserve reserve;
@@ -89,16 +93,19 @@ public final class ReservingDisk extends ForwardingDisk {
         }
     }
 
-    /// Connections that clients cause, as with CLUSTER MEET, may take all file descriptors for some seconds.
+    /// Connections that clients cause, as with CLUSTER MEET, may take all file descriptors. The wait has no
+    /// limit, because a failure would stop the process. Writes pause meanwhile, as with a slow disk.
     private static <T> T awaitDescriptor(Operation<T> operation) throws IOException {
-        long beganNs = System.nanoTime();
-        while (true) {
+        for (long retries = 0; ; retries++) {
             try {
                 return operation.run();
             } catch (IOException e) {
                 if (!String.valueOf(e.getMessage()).contains("Too many open files")
-                        || System.nanoTime() - beganNs > DESCRIPTOR_WAIT_NS_MAX) {
+                        || Thread.currentThread().isInterrupted()) {
                     throw e;
+                }
+                if (retries == RETRIES_BEFORE_WARNING) {
+                    LOG.log(Level.WARNING, "Waiting for a file descriptor. Raise ulimit -n: {0}", e.getMessage());
                 }
                 LockSupport.parkNanos(RETRY_NS);
             }
