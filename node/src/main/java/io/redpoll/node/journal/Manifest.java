@@ -30,6 +30,9 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     static final Manifest EMPTY = new Manifest(null, List.of(), List.of());
     static final String TEMPORARY = "temp-";
 
+    /// Room for thousands of files.
+    static final int BYTES_MAX = 1 << 20;
+
     private static final String HEAD = Annotation.MARK + "manifest ";
     private static final Pattern HEAD_LINE = Pattern.compile(HEAD + "crc=([0-9a-f]{8})\n");
     private static final Pattern LINE =
@@ -103,11 +106,12 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
         if (!disk.exists(path)) {
             return EMPTY;
         }
-        byte[] bytes;
         try (var arena = Arena.ofConfined()) {
-            bytes = disk.map(path, arena).toArray(ValueLayout.JAVA_BYTE);
-        }
-        try {
+            var mapped = disk.map(path, arena);
+            if (mapped.byteSize() > BYTES_MAX) {
+                throw new JournalException("%s is larger than %d bytes.".formatted(path, BYTES_MAX));
+            }
+            byte[] bytes = mapped.toArray(ValueLayout.JAVA_BYTE);
             verify(path, new String(bytes, StandardCharsets.ISO_8859_1), verifies);
             return parse(path, new String(bytes, StandardCharsets.UTF_8));
         } catch (JournalException damaged) {

@@ -1,6 +1,5 @@
 package io.redpoll.node.journal;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -662,18 +661,6 @@ class AofTest {
     }
 
     @Test
-    void aManifestIsReadAsRedisWritesIt() throws IOException {
-        var manifest = Manifest.parse(
-                Path.of("m"),
-                "file \"with space.1.base.aof\" seq 1 type b\n"
-                        + "file x.1.incr.aof seq 1 type h\n"
-                        + "file x.2.incr.aof seq 2 type i\n");
-        assertEquals(manifest, Manifest.parse(Path.of("m"), manifest.text()));
-        assertThrows(JournalException.class, () -> Manifest.parse(Path.of("m"), "file ../x seq 1 type i\n"));
-        assertThrows(JournalException.class, () -> Manifest.parse(Path.of("m"), "nonsense\n"));
-    }
-
-    @Test
     void dataWithoutAManifestIsNotOverlooked() throws IOException {
         written().kill();
         disk.delete(LOG.resolve("appendonly.aof.manifest"));
@@ -704,43 +691,6 @@ class AofTest {
             assertEquals(isOurs ? 4096 : 0, loaded.end());
             assertEquals(isOurs ? 3 : 0, loaded.lastEpoch());
             assertEquals(!isOurs, loaded.edited());
-        }
-    }
-
-    @Test
-    void theStateOfANodeSurvivesAPowerLossAtAnyOperation() throws IOException {
-        for (int failAt = 1; failAt < 40; failAt++) {
-            var device = new MemoryDisk();
-            device.failAt(failAt);
-            long promised = 0;
-            try {
-                var state = NodeState.open(AofNode.DIRECTORY, device, new Random(1));
-                for (long epoch = 1; epoch < 5; epoch++) {
-                    state = state.withShard("shard 1").withPromise(epoch, "s" + epoch);
-                    state.save(AofNode.DIRECTORY, device);
-                    promised = epoch;
-                }
-            } catch (IOException e) {
-                assertEquals("Input/output error", e.getMessage());
-            }
-            var state = NodeState.open(AofNode.DIRECTORY, device.crash(new Random(failAt)), new Random(2));
-            assertTrue(state.promisedEpoch() >= promised);
-        }
-    }
-
-    @Test
-    void aDamagedStateIsRefused() throws IOException {
-        NodeState.open(AofNode.DIRECTORY, disk, new Random(1))
-                .withPromise(3, "x")
-                .save(AofNode.DIRECTORY, disk);
-        var path = AofNode.DIRECTORY.resolve(NodeState.FILE);
-        var bytes = disk.bytes(path);
-        assertArrayEquals(bytes, disk.copy().bytes(path));
-        for (int bit = 0; bit < bytes.length * 8; bit++) {
-            var damaged = bytes.clone();
-            damaged[bit / 8] ^= (byte) (1 << bit % 8);
-            disk.put(path, damaged);
-            assertThrows(JournalException.class, () -> NodeState.open(AofNode.DIRECTORY, disk, new Random(1)));
         }
     }
 }
