@@ -288,7 +288,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// The address of the sentinel in this node.
     private BeginReply ownSentinel() {
-        var sentinel = SentinelHosting.address(control.self());
+        var sentinel = hosting.ownAddress();
         return BeginReply.newBuilder()
                 .setHost(sentinel.host())
                 .setPort(sentinel.port())

@@ -205,11 +205,9 @@ public final class ControlLink implements AutoCloseable {
         if (own != null) {
             all.add(own);
         }
-        for (var sentinel : state.slots().map().getSentinelsList()) {
-            if (HostAndPort.isValid(sentinel.getHost(), sentinel.getPort())) {
-                all.add(new HostAndPort(sentinel.getHost(), sentinel.getPort()));
-            }
-        }
+        state.slots().map().getSentinelsList().stream()
+                .flatMap(SentinelAddresses::of)
+                .forEach(all::add);
         return new ArrayList<>(all);
     }
 
@@ -537,13 +535,14 @@ public final class ControlLink implements AutoCloseable {
         public List<HostAndPort> fallbacks(int round) {
             var slots = state.slots();
             var all = new ArrayList<HostAndPort>();
-            for (var sentinel : slots.map().getSentinelsList()) {
-                all.addAll(places(new HostAndPort(sentinel.getHost(), sentinel.getPort())));
-            }
+            slots.map().getSentinelsList().stream()
+                    .flatMap(SentinelAddresses::of)
+                    .forEach(sentinel -> all.addAll(places(sentinel)));
             all.removeAll(sentinels());
             var nodes = slots.nodes();
             if (slots.hasSentinelsInNodes() && !nodes.isEmpty()) {
-                all.add(SentinelHosting.address(nodes.get(Math.floorMod(round, nodes.size()))));
+                SentinelAddresses.of(nodes.get(Math.floorMod(round, nodes.size())))
+                        .forEach(all::add);
             }
             return all;
         }

@@ -9,7 +9,6 @@ import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlGrpc;
 import io.redpoll.proto.rpc.GetMapRequest;
 import io.redpoll.proto.rpc.NodeEntry;
-import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -169,22 +168,19 @@ public final class SentinelHosting implements AutoCloseable {
         return map.getSentinelsList().stream()
                 .filter(entry -> !entry.getId().equals(control.self().getId()))
                 .flatMap(entry -> Stream.concat(
-                        control.places(address(entry)).stream(),
+                        SentinelAddresses.of(entry).flatMap(address -> control.places(address).stream()),
                         map.getNodesList().stream()
                                 .filter(node ->
                                         entry.getInNode() && node.getId().equals(entry.getId()))
-                                .map(SentinelHosting::address)))
+                                .flatMap(SentinelAddresses::of)))
                 .distinct()
                 .toList();
     }
 
-    private static HostAndPort address(SentinelEntry entry) {
-        return new HostAndPort(entry.getHost(), entry.getPort());
-    }
-
-    /// The address of the sentinel inside a node, which is that of the node.
-    static HostAndPort address(NodeEntry node) {
-        return new HostAndPort(node.getHost(), node.getPeerPort());
+    /// The address of the sentinel inside this node, which is that of the node.
+    HostAndPort ownAddress() {
+        var self = control.self();
+        return new HostAndPort(self.getHost(), self.getPeerPort());
     }
 
     /// Starts the first sentinel of a new group, unless this node knows sentinels. After CLUSTER RESET, the former
@@ -219,10 +215,9 @@ public final class SentinelHosting implements AutoCloseable {
         var provider = ServiceLoader.load(EmbeddedSentinel.Provider.class)
                 .findFirst()
                 .orElseThrow(() -> new IOException("no sentinel is known: set cluster-sentinels"));
-        var self = control.self();
-        var address = address(self);
+        var address = ownAddress();
         sentinel = provider.start(new EmbeddedSentinel.Site(
-                self.getId(),
+                control.self().getId(),
                 directory,
                 address,
                 () -> Stream.concat(others.stream(), others(control.slots().map()).stream())
@@ -244,7 +239,8 @@ public final class SentinelHosting implements AutoCloseable {
             // If another sentinel gets this one's former address, the map drops this one until it has its new address.
             // So an entry counts only if it has the current address.
             wasListed |= map.getSentinelsList().stream()
-                    .anyMatch(entry -> address(entry).equals(address(control.self())));
+                    .flatMap(SentinelAddresses::of)
+                    .anyMatch(address -> address.equals(ownAddress()));
         } else if (wasListed) {
             wasListed = !tryStartThread(this::end);
         } else if (isJoining) {
@@ -275,14 +271,14 @@ public final class SentinelHosting implements AutoCloseable {
             // the group.
             var group = present.isEmpty() ? map.getSentinelsList() : present;
             var others = Stream.concat(
-                            group.stream().map(SentinelHosting::address),
+                            group.stream().flatMap(SentinelAddresses::of),
                             next.stream()
                                     .filter(node -> !node.getId().equals(slots.self()))
-                                    .map(SentinelHosting::address))
+                                    .flatMap(SentinelAddresses::of))
                     .toList();
             var leaving = map.getSentinelsList().stream()
                     .filter(entry -> !present.contains(entry))
-                    .map(SentinelHosting::address)
+                    .flatMap(SentinelAddresses::of)
                     .toList();
             isJoining = tryStartThread(() -> join(others, leaving));
             scheduleCheck();

@@ -8,6 +8,7 @@ import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
@@ -30,14 +31,7 @@ class SentinelHostingTest {
                         directory, "--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + sentinel);
                 var client = new RespClient(node.port)) {
             var id = client.ask("CLUSTER MYID").substring(1);
-            var map = ClusterMap.newBuilder()
-                    .setVersion(1)
-                    .addNodes(NodeEntry.newBuilder()
-                            .setId(id)
-                            .setHost("127.0.0.1")
-                            .setPort(node.port)
-                            .setPeerPort(node.port))
-                    .addShards(ShardEntry.newBuilder().setId(id).setMaster(id));
+            var map = mapOf(id, node.port);
             control.send(map.build());
             Await.until("it has the map", () -> client.ask("CLUSTER SHARDS").contains(id));
             map.setVersion(2).getShardsBuilder(0).addSlots(SlotRanges.range(0, 16_383));
@@ -45,5 +39,32 @@ class SentinelHostingTest {
             Await.until("it has the next map", () -> client.ask("CLUSTER INFO").contains("slots_assigned:16384"));
             assertFalse(node.log().contains("cannot run a sentinel"), node.log());
         }
+    }
+
+    @Test
+    void sentinelWithoutAnAddressIsIgnored(@TempDir Path directory) throws IOException {
+        int sentinel = Ports.take(1);
+        try (var control = new FakeControl(sentinel);
+                var node = new NodeProcess(
+                        directory, "--cluster-enabled", "yes", "--cluster-sentinels", "127.0.0.1:" + sentinel);
+                var client = new RespClient(node.port)) {
+            var map = mapOf(client.ask("CLUSTER MYID").substring(1), node.port)
+                    .addSentinels(SentinelEntry.newBuilder().setId("other").setInNode(true));
+
+            control.send(map.build());
+
+            Await.until("it tries to start its own sentinel", () -> node.log().contains("cannot run a sentinel"));
+        }
+    }
+
+    private static ClusterMap.Builder mapOf(String id, int port) {
+        return ClusterMap.newBuilder()
+                .setVersion(1)
+                .addNodes(NodeEntry.newBuilder()
+                        .setId(id)
+                        .setHost("127.0.0.1")
+                        .setPort(port)
+                        .setPeerPort(port))
+                .addShards(ShardEntry.newBuilder().setId(id).setMaster(id));
     }
 }
