@@ -147,6 +147,13 @@ final class ControlMachine extends BaseStateMachine {
         }
     }
 
+    /// After a forged snapshot, the log may continue in an earlier term. Ratis would stop there, at every start.
+    @Override
+    protected boolean updateLastAppliedTermIndex(long term, long index) {
+        var last = getLastAppliedTermIndex();
+        return super.updateLastAppliedTermIndex(last == null ? term : Math.max(term, last.getTerm()), index);
+    }
+
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
         memberListsBytes.addAndGet(EntryRate.heapBytes(members.getSerializedSize()));

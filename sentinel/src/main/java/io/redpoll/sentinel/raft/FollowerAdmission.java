@@ -19,6 +19,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
@@ -58,7 +59,7 @@ final class FollowerAdmission {
     /// The term of the last entry that was charged.
     private long lastTerm;
 
-    /// @param memberLists limits the entries with a list of members, and those that replace others
+    /// @param memberLists limits what Ratis keeps until it stops: lists of members, and replaced or skipped entries
     FollowerAdmission(RaftServer server, Supplier<ControlState> state, EntryRate memberLists, StateLimits limits) {
         this.server = server;
         this.state = state;
@@ -155,7 +156,7 @@ final class FollowerAdmission {
 
     /// Later entries do not count, so that a new leader can always replace entries that were never committed.
     private boolean hasRoomFor(List<LogEntryProto> entries, long replacedCount) throws IOException {
-        unappliedBytes.headMap(division().getInfo().getLastAppliedIndex(), true).clear();
+        forgetApplied();
         long earlierBytes = unappliedBytes.headMap(entries.getFirst().getIndex()).values().stream()
                 .mapToLong(Integer::longValue)
                 .sum();
@@ -220,7 +221,23 @@ final class FollowerAdmission {
             throw new IOException("this sentinel cannot take another snapshot yet");
         }
         memberLists.add(members.getSerializedSize());
-        return server.installSnapshot(request);
+        forgetApplied();
+        var reply = server.installSnapshot(request);
+        if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
+            chargeCovered(request.getSnapshotChunk().getTermIndex().getIndex());
+        }
+        return reply;
+    }
+
+    /// Ratis frees an entry when it applies it. So it keeps the entries that a snapshot skips, until it stops.
+    private void chargeCovered(long snapshotIndex) {
+        var covered = unappliedBytes.headMap(snapshotIndex, true);
+        memberLists.add(covered.values().stream().mapToInt(Integer::intValue).sum());
+        covered.clear();
+    }
+
+    private void forgetApplied() throws IOException {
+        unappliedBytes.headMap(division().getInfo().getLastAppliedIndex(), true).clear();
     }
 
     /// A snapshot is one file, and always fits one request. Ratis makes paths of the file's name and the request's

@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +16,7 @@ import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
@@ -212,11 +214,46 @@ class ForgedMessagesTest {
         other.getConfigurationEntryBuilder()
                 .removePeers(0)
                 .addPeers(new Peer("other", leader).toRaft().getRaftPeerProto());
-        install(UUID.randomUUID().toString(), new byte[0], members().setIndex(10));
+        install(UUID.randomUUID().toString(), new byte[0], members().setIndex(10), 1);
         append(10, other, 9);
         member.group.suspend();
 
         assertThrows(DamagedLogException.class, member.group::resume);
+    }
+
+    /// The log keeps entries after the snapshot, from an earlier term than the snapshot's.
+    @Test
+    void entryFromBeforeTheTermOfASnapshotDoesNotStopTheMember() throws Exception {
+        for (int i = 0; i <= 10; i++) {
+            append(i, change(GroupClient.noChange()), -1);
+        }
+        append(11, change(ControlEntry.newBuilder().setJoin(SentinelEntry.getDefaultInstance())), -1);
+        append(
+                12,
+                LogEntryProto.newBuilder()
+                        .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(11)),
+                -1);
+        install(UUID.randomUUID().toString(), new byte[0], members(), 2);
+
+        member.group.suspend();
+        member.group.resume();
+
+        var machine = (ControlMachine) member.group.division().getStateMachine();
+        Await.until("it is applied", () -> machine.state().sentinels().size() == 1);
+    }
+
+    @Test
+    void entriesThatASnapshotCoversStayCharged() throws Exception {
+        var memberLists = new EntryRate(100 << 10, Duration.ofDays(1), MonotonicClock.SYSTEM);
+        var follower = new FollowerAdmission(
+                member.group.division().getRaftServer(), ControlState::empty, memberLists, StateLimits.PROCESS);
+        var entry = change(ControlEntry.newBuilder().setPart("x".repeat(200 << 10)));
+        follower.append(request(0, entry, -1).toByteString().asReadOnlyByteBuffer());
+
+        var snapshot = snapshot(UUID.randomUUID().toString(), new byte[0], members(), 1);
+        follower.install(snapshot.toByteString().asReadOnlyByteBuffer());
+
+        assertFalse(memberLists.hasRoom());
     }
 
     private static void assertRefused(String reason, Executable request) {
@@ -243,24 +280,30 @@ class ForgedMessagesTest {
     }
 
     private void install(String id, byte[] file) throws IOException {
-        install(id, file, members());
+        install(id, file, members(), 1);
     }
 
-    private void install(String id, byte[] file, LogEntryProto.Builder members) throws IOException {
+    private void install(String id, byte[] file, LogEntryProto.Builder members, long term) throws IOException {
+        assertTrue(forger.installSnapshot(snapshot(id, file, members, term))
+                .getServerReply()
+                .getSuccess());
+    }
+
+    private InstallSnapshotRequestProto snapshot(String id, byte[] file, LogEntryProto.Builder members, long term) {
         var request = InstallSnapshotRequestProto.newBuilder()
                 .setServerRequest(header())
-                .setLeaderTerm(1)
+                .setLeaderTerm(term)
                 .setLastRaftConfigurationLogEntryProto(members);
         request.getSnapshotChunkBuilder()
                 .setRequestId(id)
-                .setTermIndex(TermIndex.valueOf(1, 9).toProto())
+                .setTermIndex(TermIndex.valueOf(term, 9).toProto())
                 .setDone(true)
                 .addFileChunksBuilder()
-                .setFilename("sm/snapshot.1_9")
+                .setFilename("sm/snapshot." + term + "_9")
                 .setData(ByteString.copyFrom(file))
                 .setFileDigest(ByteString.copyFrom(MD5FileUtil.newMD5().digest(file)))
                 .setDone(true);
-        assertTrue(forger.installSnapshot(request.build()).getServerReply().getSuccess());
+        return request.build();
     }
 
     private RaftRpcRequestProto.Builder header() {
