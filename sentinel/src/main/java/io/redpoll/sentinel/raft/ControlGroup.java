@@ -108,7 +108,9 @@ public final class ControlGroup implements AutoCloseable {
         this.peerServer = peerServer;
         this.channels = channels;
         this.timing = timing;
-        this.recovery = Thread.ofVirtual().name("log recovery").unstarted(new LogRecovery(this, directory));
+        this.recovery = Thread.ofVirtual()
+                .name("log recovery")
+                .unstarted(() -> new LogRecovery(this, directory).repeatUntilClosed(this));
     }
 
     /// Starts this member with the data in its directory. Without data, it founds the group or waits to be added.
@@ -169,7 +171,7 @@ public final class ControlGroup implements AutoCloseable {
         suspendedIn = null;
         if (recovery.getState() == Thread.State.NEW) {
             recovery.start();
-            Thread.ofVirtual().name("log watchdog").start(new SlowLogWatchdog(this));
+            Thread.ofVirtual().name("log watchdog").start(() -> new SlowLogWatchdog(this).repeatUntilClosed(this));
         }
     }
 

@@ -10,7 +10,7 @@ import java.util.logging.Logger;
 /// again, and after a vote that it could not save, it stays a candidate without asking for votes.
 ///
 /// Also restarts it after very many elections, because Ratis keeps a list of members for each.
-final class LogRecovery implements Runnable {
+final class LogRecovery implements PeriodicCheck {
     private static final Logger LOG = Logger.getLogger(LogRecovery.class.getName());
     private static final long CHECK_MS = 2_000;
 
@@ -26,23 +26,13 @@ final class LogRecovery implements Runnable {
         this.directory = directory;
     }
 
-    /// Returns when the group is closed.
     @Override
-    public void run() {
-        try {
-            while (!group.awaitClosed(CHECK_MS)) {
-                try {
-                    check();
-                } catch (IOException stillFailing) {
-                    LOG.log(Level.FINE, "The Raft log cannot be used yet: {0}", ErrorText.of(stillFailing));
-                }
-            }
-        } catch (InterruptedException end) {
-            Thread.currentThread().interrupt();
-        }
+    public long intervalMs() {
+        return CHECK_MS;
     }
 
-    private void check() throws IOException, InterruptedException {
+    @Override
+    public void check() throws IOException, InterruptedException {
         var disk = directory.toFile();
         boolean isFull = disk.getTotalSpace() > 0 && disk.getUsableSpace() < ROOM_BYTES;
         var failure = group.logFailure();

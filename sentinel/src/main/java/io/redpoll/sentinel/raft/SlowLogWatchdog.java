@@ -1,6 +1,5 @@
 package io.redpoll.sentinel.raft;
 
-import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.logging.Level;
@@ -10,7 +9,7 @@ import java.util.logging.Logger;
 /// leader and commit nothing.
 ///
 /// A leader stays if the disks of the others are as slow, because they could not finish an election.
-final class SlowLogWatchdog implements Runnable {
+final class SlowLogWatchdog implements PeriodicCheck {
     private static final Logger LOG = Logger.getLogger(SlowLogWatchdog.class.getName());
     private static final long NOT_BEHIND = Long.MIN_VALUE;
 
@@ -23,23 +22,13 @@ final class SlowLogWatchdog implements Runnable {
         this.group = group;
     }
 
-    /// Returns when the group is closed.
     @Override
-    public void run() {
-        try {
-            while (!group.awaitClosed(group.timing().electionMsMin())) {
-                try {
-                    check();
-                } catch (IOException noElection) {
-                    LOG.log(Level.FINE, "The Raft leader was not checked or replaced: {0}", ErrorText.of(noElection));
-                }
-            }
-        } catch (InterruptedException end) {
-            Thread.currentThread().interrupt();
-        }
+    public long intervalMs() {
+        return group.timing().electionMsMin();
     }
 
-    private void check() throws IOException {
+    @Override
+    public void check() throws IOException {
         long before = behindAt;
         behindAt = flushIndexIfBehind();
         if (behindAt != NOT_BEHIND && behindAt == before) {
