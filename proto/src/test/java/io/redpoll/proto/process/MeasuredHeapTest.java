@@ -1,8 +1,14 @@
 package io.redpoll.proto.process;
 
+import static io.redpoll.testing.Need.PROCESS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 class MeasuredHeapTest {
@@ -13,5 +19,40 @@ class MeasuredHeapTest {
         assertTrue(MeasuredHeap.allowsGrowth(1 << 20, 1 << 20));
         assertFalse(MeasuredHeap.allowsGrowth(runtime.maxMemory(), runtime.maxMemory()));
         assertTrue(MeasuredHeap.allowsGrowth(1 << 20, 1 << 20), "a refusal does not affect charges that fit");
+    }
+
+    @Test
+    @Needs(PROCESS)
+    void smallChargesAreRefusedBeforeALeakFillsTheHeap() throws Exception {
+        var java = ProcessHandle.current().info().command().orElseThrow();
+        var process = new ProcessBuilder(
+                        java,
+                        "-Xmx64m",
+                        "-XX:+UseSerialGC",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Leak.class.getName())
+                .redirectErrorStream(true)
+                .start();
+
+        assertEquals("", new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+        assertEquals(0, process.waitFor());
+    }
+
+    /// Keeps the memory of charges that it has released, until one is refused. Then frees it, and charges again.
+    static final class Leak {
+        private static final int BYTES = 1 << 10;
+
+        private Leak() {}
+
+        static void main() {
+            var leaked = new ArrayList<byte[]>();
+            while (MeasuredHeap.allowsGrowth(BYTES, BYTES)) {
+                leaked.add(new byte[BYTES]);
+            }
+            assertTrue(leaked.size() > 32 << 10, "refused too early");
+            leaked.clear();
+            Await.until("charges are accepted again", () -> MeasuredHeap.allowsGrowth(BYTES, BYTES));
+        }
     }
 }
