@@ -178,11 +178,17 @@ public final class Mailbox {
         }
     }
 
-    /// Reserves the room for a long message first, because all event loops copy it at the same time.
+    /// Reserves the room for a long message first, because all event loops copy it at the same time. Its buffer gets
+    /// no spare room: otherwise each subscriber would hold more than the next one asks for, and be closed for it.
     private boolean tryWrite(PushMessage message, ByteBuf chunk) {
+        int bytes = chunk.writerIndex() + message.bytes();
+        boolean isLong = message.bytes() > CHUNK_BYTES;
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            if (budget != null && !room.tryRenew(message.bytes())) {
+            if (budget != null && ((isLong && !budget.takesReply(session, bytes)) || !room.tryRenew(message.bytes()))) {
                 return false;
+            }
+            if (isLong) {
+                chunk.capacity(bytes);
             }
             message.writeTo(chunk.ensureWritable(message.bytes()), session);
             return true;

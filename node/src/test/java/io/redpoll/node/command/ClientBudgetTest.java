@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.proto.resp.RespWriter;
 import java.lang.reflect.Proxy;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ClientBudgetTest {
@@ -124,5 +126,41 @@ class ClientBudgetTest {
         received.put("replica", 4 * CONFIGURED_BYTES_MAX);
         sessions.budget().takesReply(client("client"), CONFIGURED_BYTES_MAX + 1);
         assertEquals(List.of("replica"), closed);
+    }
+
+    @Test
+    void longMessageIsNotCopiedForAClientThatHasNoRoomForIt() {
+        var small = new Sessions(new ClientBudget.Limits() {
+            @Override
+            public long clientBuffersMax() {
+                return 1 << 20;
+            }
+        });
+        var session = new Session(
+                        small.nextId(),
+                        DiscardingConnection.INSTANCE,
+                        new RespWriter(UnpooledByteBufAllocator.DEFAULT),
+                        0)
+                .countIn(small.budget());
+        small.add(session);
+        var copies = new AtomicInteger();
+
+        session.mailbox().put(new LongMessage(new Mailbox.SharedBytes(0), copies), 0);
+
+        assertEquals(0, copies.get());
+        assertEquals(0, session.mailbox().waitingBytes());
+    }
+
+    private record LongMessage(Mailbox.SharedBytes shared, AtomicInteger copies) implements Mailbox.PushMessage {
+        @Override
+        public int bytes() {
+            return 2 << 20;
+        }
+
+        @Override
+        public void writeTo(ByteBuf out, Session to) {
+            copies.incrementAndGet();
+            out.writeZero(bytes());
+        }
     }
 }
