@@ -6,7 +6,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +70,9 @@ final class KeyWaits {
     /// The size of the replies that have not reached their clients' event loops yet.
     final AtomicLong undeliveredBytes = new AtomicLong();
 
-    private final Map<NamedKey, Queue> queueOfKey = new HashMap<>();
+    /// Linked, because walking a plain hash table takes as long as at its largest size.
+    private final Map<NamedKey, Queue> queueOfKey = new LinkedHashMap<>();
+
     private final Set<KeyWait> waits = new LinkedHashSet<>();
     private final Runnable retryPostponed = this::retryPostponed;
     private final AtomicIntegerArray entriesOfSlot = new AtomicIntegerArray(HashSlot.COUNT);

@@ -8,6 +8,7 @@ import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,7 +24,9 @@ final class Watches {
     /// The approximate heap memory of a watched key, without its name.
     private static final int KEY_HEAP_BYTES = 400;
 
-    private final Map<NamedKey, Set<Transaction>> transactionsOfKey = new HashMap<>();
+    /// Linked, because walking a plain hash table takes as long as at its largest size.
+    private final Map<NamedKey, Set<Transaction>> transactionsOfKey = new LinkedHashMap<>();
+
     private final Map<Transaction, List<NamedKey>> keysOfTransaction = new HashMap<>();
     private final NativeBytes nameBytes = new NativeBytes();
     private volatile boolean any;

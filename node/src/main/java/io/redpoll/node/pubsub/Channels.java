@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -62,6 +63,9 @@ public final class Channels {
     private final long patternBytesMax;
     private final Map<Kind, Map<Name, Set<Subscriber>>> listeners = new EnumMap<>(Kind.class);
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
+
+    /// The patterns of `listeners` again, for publishers. Walking a hash table takes as long as at its largest size.
+    private final Map<Name, Set<Subscriber>> patterns = new ConcurrentSkipListMap<>();
 
     /// The length of all patterns together.
     private final AtomicLong patternBytes = new AtomicLong();
@@ -226,7 +230,7 @@ public final class Channels {
         long compared = 0;
         long pauseAt = Thread.currentThread().isVirtual() ? BYTES_PER_PAUSE : Long.MAX_VALUE;
         try (var buffer = new NameBuffer()) {
-            for (var entry : listeners(Kind.PATTERN).entrySet()) {
+            for (var entry : patterns.entrySet()) {
                 int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_MAX : REPEATED_BYTES_MAX;
                 int result = Glob.compare(buffer.of(entry.getKey()), channel, false, repeatedMax);
                 compared += Math.abs(result);
@@ -270,7 +274,10 @@ public final class Channels {
                 var set = before;
                 if (set == null) {
                     set = new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet);
-                    countBytes(kind, name, 1);
+                    if (kind == Kind.PATTERN) {
+                        patterns.put(name, set);
+                        countBytes(name, 1);
+                    }
                 }
                 set.add(subscriber);
                 return set;
@@ -311,20 +318,20 @@ public final class Channels {
             if (!set.isEmpty()) {
                 return set;
             }
-            countBytes(kind, name, -1);
+            if (kind == Kind.PATTERN) {
+                patterns.remove(name);
+                countBytes(name, -1);
+            }
             return null;
         });
     }
 
-    /// @param sign 1 if the name got its first subscriber; -1 if it lost its last
-    private void countBytes(Kind kind, Name name, long sign) {
-        if (kind == Kind.PATTERN) {
-            var bytes = name.bytes();
-            int star = Bytes.indexOf(bytes, (byte) '*');
-            patternBytes.addAndGet(sign * bytes.length);
-            bytesAfterStars.addAndGet(
-                    star < 0 ? 0 : sign * Math.max(0, bytes.length - star - BYTES_COMPARED_IN_A_STEP));
-        }
+    /// @param sign 1 if the pattern got its first subscriber; -1 if it lost its last
+    private void countBytes(Name pattern, long sign) {
+        var bytes = pattern.bytes();
+        int star = Bytes.indexOf(bytes, (byte) '*');
+        patternBytes.addAndGet(sign * bytes.length);
+        bytesAfterStars.addAndGet(star < 0 ? 0 : sign * Math.max(0, bytes.length - star - BYTES_COMPARED_IN_A_STEP));
     }
 
     /// The session's subscriptions, in the order in which they were made. On the session's event loop.
