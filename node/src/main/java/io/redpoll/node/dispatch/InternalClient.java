@@ -45,6 +45,7 @@ public final class InternalClient implements AutoCloseable {
     public InternalClient(DispatchContext dispatch) throws TooManyClientsException {
         this.dispatch = dispatch;
         dispatcher = dispatch.borrowDispatcher();
+        dispatcher.handoff().runWithoutLoop();
         session = Session.within(
                 Caller.INTERNAL, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
     }

@@ -25,10 +25,16 @@ final class LoopHandoff {
 
     private @Nullable Dispatcher standby;
     private boolean isStandby;
+    private boolean hasNoLoop;
 
     LoopHandoff(DispatchContext shared, HeldSlots held) {
         this.shared = shared;
         this.held = held;
+    }
+
+    /// For the dispatcher of an [InternalClient]. Its slow commands only tell others not to wait for their locks.
+    void runWithoutLoop() {
+        hasNoLoop = true;
     }
 
     /// Called before each command.
@@ -48,7 +54,7 @@ final class LoopHandoff {
 
     /// Hands the event loop off until [#endBatch()], if that is possible and has not happened yet.
     void begin() {
-        if (command == null && connection.mayHandOffLoop()) {
+        if (command == null && (hasNoLoop || connection.mayHandOffLoop())) {
             command = shared.longCommands().begin(held.holdsAll());
             held.keepForLong();
             connection.handOffLoop();

@@ -110,6 +110,18 @@ class UnderestimatedWorkTest {
         assertFalse(dispatch.longCommands().any());
     }
 
+    @Test
+    void commandOfAMigrationHoldsBackOnlyItsReaders() throws Exception {
+        try (var client = new InternalClient(dispatch)) {
+            client.text().array(3);
+            List.of("SLOW", "k", "1000000").forEach(client.text()::bulk);
+            client.run(0);
+        }
+
+        assertEquals(List.of(true), wasKnown);
+        assertFalse(dispatch.longCommands().any());
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"SLOW k 1000000", "SLOW k 0, SLOW k 0"})
     void recordHoldsBackOnlyItsReaders(String commands) {
