@@ -227,7 +227,8 @@ public final class Node implements AutoCloseable {
         persistence = new PersistenceParts(config, keyspaceConfig, dispatch, disk, reserve, slab, fatal);
         expirer = new Expirer(dispatch, MonotonicClock.SYSTEM);
         config.follow(KeyspaceDirectives::maxmemoryBytes, next -> expirer.wake());
-        defragmenter = new Defragmenter(keyspace, slab, keyspaceConfig, this::releaseAllCachedBlocks);
+        defragmenter =
+                new Defragmenter(keyspace, slab, keyspaceConfig, this::releaseAllCachedBlocks, tracking::defragment);
         counters.atReset(defragmenter::resetStatistics);
         counters.atReset(keyspace::resetReclaimed);
         var announced = announced(identity.nodeId());

@@ -4,6 +4,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyTracking;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
+import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.util.Set;
@@ -149,6 +150,11 @@ public final class Tracking {
         if (on) {
             new Invalidator(this).allGone();
         }
+    }
+
+    /// Moves the table out of the regions that are being emptied. Called by the evacuation's thread.
+    public void defragment(Evacuation evacuation) {
+        table.defragment(evacuation);
     }
 
     /// Evicts keys after `tracking-table-max-keys` was lowered. If there are many to evict, a background thread does

@@ -1,5 +1,6 @@
 package io.redpoll.node.pubsub;
 
+import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
@@ -107,7 +108,34 @@ final class TrackingTable {
                 }
                 freeHeads(heads);
             }
+            releaseCachedBlocks();
         };
+    }
+
+    /// Moves the blocks out of the regions that are being emptied. Called by the evacuation's thread.
+    void defragment(Evacuation evacuation) {
+        releaseCachedBlocks();
+        for (var part : parts) {
+            part.defragment(evacuation);
+        }
+    }
+
+    private void releaseCachedBlocks() {
+        synchronized (memoryLock) {
+            if (memory != null) {
+                memory.releaseCachedBlocks();
+            }
+        }
+    }
+
+    private long moveIfLeaving(long block, long bytes, Evacuation evacuation) {
+        if (!evacuation.concerns(block)) {
+            return block;
+        }
+        long moved = allocate(bytes);
+        Memory.copy(block, moved, bytes);
+        free(block, bytes);
+        return moved;
     }
 
     private void freeChain(long first) {
@@ -384,6 +412,21 @@ final class TrackingTable {
             }
             keys.decrementAndGet();
             countSessions(-sessions);
+        }
+
+        synchronized void defragment(Evacuation evacuation) {
+            if (count == 0) {
+                return;
+            }
+            heads = new Heads(moveIfLeaving(heads.address, 8L * heads.length, evacuation), heads.length);
+            for (int head = 0; head < heads.length; head++) {
+                long link = heads.address + 8L * head;
+                for (long entry = Memory.getLong(link); entry != 0; entry = Memory.getLong(link)) {
+                    long moved = moveIfLeaving(entry, bytesOf(entry), evacuation);
+                    Memory.putLong(link, moved);
+                    link = moved;
+                }
+            }
         }
 
         /// Removes the chains and returns them; the caller frees them.

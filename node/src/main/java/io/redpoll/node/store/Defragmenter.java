@@ -1,12 +1,14 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.NativeHeap;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -42,6 +44,7 @@ public final class Defragmenter implements AutoCloseable {
     private final Slab slab;
     private final KeyspaceConfig config;
     private final Runnable releaseCaches;
+    private final Consumer<Evacuation> moveOtherBlocks;
     private final Thread thread;
 
     private volatile boolean closed;
@@ -72,7 +75,14 @@ public final class Defragmenter implements AutoCloseable {
 
     /// @param releaseCaches a task that makes other threads free their [cached memory][Access#releaseCachedBlocks()]
     ///     soon
-    public Defragmenter(Keyspace keyspace, Slab slab, KeyspaceConfig config, Runnable releaseCaches) {
+    /// @param moveOtherBlocks moves the blocks of the slab that belong to no key
+    public Defragmenter(
+            Keyspace keyspace,
+            Slab slab,
+            KeyspaceConfig config,
+            Runnable releaseCaches,
+            Consumer<Evacuation> moveOtherBlocks) {
+        this.moveOtherBlocks = moveOtherBlocks;
         this.keyspace = keyspace;
         this.slab = slab;
         this.config = config;
@@ -224,6 +234,7 @@ public final class Defragmenter implements AutoCloseable {
                 resumedNs = began;
                 var walk = access.defragWalk(freed, evacuation, isForReplay ? () -> {} : () -> rest(began));
                 try {
+                    moveOtherBlocks.accept(evacuation);
                     walk.run(() -> closed || !(config.defrag().active() || isUrgent));
                 } finally {
                     freed.releaseCachedBlocks();

@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -116,5 +117,29 @@ class TrackingTableTest {
         table.clear().run();
         assertTrue(bytes < 400_000, bytes + " bytes");
         assertEquals(0, table.bytes());
+    }
+
+    @Test
+    void fewRemainingKeysDoNotKeepTheirRegions() {
+        var slab = new Slab(1L << 30);
+        var sparse = new TrackingTable(slab, _ -> true);
+        var keys = IntStream.range(0, 40_000)
+                .mapToObj(i -> slice("x".repeat(400) + i))
+                .toList();
+        keys.forEach(key -> sparse.add(key, 7));
+        IntStream.range(0, keys.size()).filter(i -> i % 100 != 0).forEach(i -> sparse.remove(keys.get(i), ids));
+        long reservedBytes = slab.reserved();
+
+        var evacuation = Objects.requireNonNull(slab.evacuate(0.5, Long.MAX_VALUE));
+        sparse.defragment(evacuation);
+
+        assertEquals(evacuation.regions(), evacuation.end());
+        slab.discardEmptyRegions();
+        assertTrue(slab.reserved() < reservedBytes);
+        for (int i = 0; i < keys.size(); i += 100) {
+            assertTrue(sparse.remove(keys.get(i), ids));
+            assertEquals(Set.of(7L), taken());
+        }
+        assertEquals(0, sparse.bytes());
     }
 }

@@ -30,7 +30,7 @@ class DefragmenterTest {
 
     private Defragmenter defragmenter(TestStore store) {
         store.config.defrag(new DefragConfig(true, 1, 1, 1, 99, 99));
-        return new Defragmenter(store.keyspace, slab, store.config, () -> {});
+        return new Defragmenter(store.keyspace, slab, store.config, () -> {}, _ -> {});
     }
 
     /// Runs until further rounds are not worthwhile.
