@@ -186,14 +186,16 @@ final class HeldSlots {
         if (isOfWorker) {
             longCommands.lookAgain();
         }
-        locks.awaitWanting();
-        if (isPatient) {
-            if (!tryLock(awaitedSlot, false)) {
-                return false;
-            }
-            locks.unlock(awaitedSlot);
-            patienceNs *= 2;
+        if (!isPatient) {
+            busySlot = locks.isHeldForLong(awaitedSlot) ? awaitedSlot : Frame.NO_SLOT;
+            return !isAwaitingSlowCommand() && locks.awaitWanting();
         }
+        locks.awaitWanting();
+        if (!tryLock(awaitedSlot, false)) {
+            return false;
+        }
+        locks.unlock(awaitedSlot);
+        patienceNs = SlotLocks.doubled(patienceNs);
         return true;
     }
 

@@ -26,6 +26,7 @@ public final class SlotLocks {
     private static final int SPINS = 256;
     private static final long SLEEP_NS_MIN = 2_000;
     private static final long SLEEP_NS_MAX = 100_000;
+    private static final int SLEEPS_FOR_WANTING = 2;
     private static final long OUT_OF_ORDER_STEP_NS = 10_000_000;
 
     /// How long a thread that already holds locks waits for another one before it releases them all and retries.
@@ -111,8 +112,13 @@ public final class SlotLocks {
             lock(slot);
             unlock(slot);
             slot = 0;
-            patienceNs *= 2;
+            patienceNs = doubled(patienceNs);
         }
+    }
+
+    /// The patience for the next retry.
+    public static long doubled(long patienceNs) {
+        return 2 * Math.min(patienceNs, Long.MAX_VALUE / 4);
     }
 
     /// Waits until every lock that is held now has been released. Takes only one lock at a time, so that other slots
@@ -172,12 +178,16 @@ public final class SlotLocks {
         return wanting.get() > 0;
     }
 
-    /// Waits until no thread is waiting for a lock out of order. Called by a thread that has released all its locks in
-    /// order to retry.
-    public void awaitWanting() {
-        while (isWanted()) {
+    /// Gives the threads that wait for a lock out of order a moment to take it. Called by a thread that has released
+    /// all
+    /// its locks in order to retry. It does not wait for their success, because scripts can try again for ever.
+    ///
+    /// @return whether none of them is waiting any more
+    public boolean awaitWanting() {
+        for (int sleeps = 0; sleeps < SLEEPS_FOR_WANTING && isWanted(); sleeps++) {
             LockSupport.parkNanos(this, SLEEP_NS_MAX);
         }
+        return !isWanted();
     }
 
     public void unlockAll() {

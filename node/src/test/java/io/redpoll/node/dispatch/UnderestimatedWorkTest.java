@@ -4,6 +4,7 @@ import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.cluster.ServingState;
@@ -36,12 +37,14 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.RespCommands;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -108,6 +111,25 @@ class UnderestimatedWorkTest {
 
         assertTrue(wasKnown.getLast());
         assertFalse(dispatch.longCommands().any());
+    }
+
+    @Test
+    void loopDoesNotWaitUntilAScriptHasItsUndeclaredKey() throws Exception {
+        var locks = keyspace.locks();
+        int slot = Math.max(Slice.of("a").slot(), Slice.of("b").slot());
+        locks.lock(slot);
+        var script = Thread.ofPlatform().start(() -> {
+            if (locks.tryLockOutOfOrder(slot, TimeUnit.MINUTES.toNanos(1))) {
+                locks.unlock(slot);
+            }
+        });
+        Await.until("the script waits", locks::isWanted);
+        var client = loop.client(dispatch);
+
+        assertEquals("", assertTimeoutPreemptively(Duration.ofSeconds(30), () -> client.ask("MGET a b")));
+
+        locks.unlock(slot);
+        script.join();
     }
 
     @Test
