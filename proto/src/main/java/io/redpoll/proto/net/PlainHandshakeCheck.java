@@ -3,8 +3,8 @@ package io.redpoll.proto.net;
 import java.nio.ByteBuffer;
 import javax.net.ssl.SSLHandshakeException;
 
-/// Looks for [IndefiniteLengths] in the unencrypted handshake messages of a peer, before the JDK parses the names of
-/// authorities in them. Used by one thread at a time.
+/// Checks the unencrypted handshake messages of a peer before the JDK parses them: for [IndefiniteLengths] in the names
+/// of authorities, and with a [HelloCheck]. Used by one thread at a time.
 final class PlainHandshakeCheck {
     /// A TLS record starts with its type (1 byte), the version (2), and the length of the rest (2).
     static final int HEADER_BYTES = 5;
@@ -14,6 +14,7 @@ final class PlainHandshakeCheck {
     private static final byte HANDSHAKE = 22;
 
     private final IndefiniteLengths lengths = new IndefiniteLengths();
+    private final HelloCheck hellos = new HelloCheck();
     private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
     private int missingBytes;
 
@@ -26,10 +27,17 @@ final class PlainHandshakeCheck {
                 continue;
             }
             missingBytes--;
-            if (header.get(0) == HANDSHAKE && lengths.isExceededWith(next)) {
-                throw new SSLHandshakeException("the handshake has names that are not DER");
+            if (header.get(0) == HANDSHAKE) {
+                checkMessage(next);
             }
         }
+    }
+
+    private void checkMessage(byte next) throws SSLHandshakeException {
+        if (lengths.isExceededWith(next)) {
+            throw new SSLHandshakeException("the handshake has names that are not DER");
+        }
+        hellos.check(next);
     }
 
     private void addToHeader(byte next) {

@@ -39,4 +39,39 @@ class PlainHandshakeCheckTest {
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("16", "3080".repeat(250), 500)));
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("17", ELEMENTS, 132)));
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"01", "02"})
+    void onlyOneRetryPasses(String type) throws SSLHandshakeException {
+        var check = new PlainHandshakeCheck();
+        var hello = message(type, "ab".repeat(40));
+        check.check(records("16", hello + hello, 1));
+
+        assertThrows(SSLHandshakeException.class, () -> check.check(records("16", hello, 1)));
+    }
+
+    @Test
+    void clientHelloMayHaveManySuitesOrBeLarge() {
+        assertDoesNotThrow(() -> new PlainHandshakeCheck().check(clientHello(500, 2_000)));
+        assertDoesNotThrow(() -> new PlainHandshakeCheck().check(clientHello(60, 30_000)));
+        assertThrows(SSLHandshakeException.class, () -> new PlainHandshakeCheck().check(clientHello(500, 30_000)));
+    }
+
+    @Test
+    void encryptedMessageThatLooksLikeAHugeClientHelloPasses() throws SSLHandshakeException {
+        var check = new PlainHandshakeCheck();
+        check.check(clientHello(30, 200));
+
+        assertDoesNotThrow(() -> check.check(records("16", "01ffffff" + "00".repeat(35) + "ff".repeat(60), 1)));
+    }
+
+    private static ByteBuffer clientHello(int suites, int extensionBytes) {
+        var sessionId = "20" + "ff".repeat(32);
+        var body = "0303" + "ff".repeat(32) + sessionId + "%04x".formatted(2 * suites) + "c02f".repeat(suites);
+        return records("16", message("01", body + "ff".repeat(extensionBytes)), 1);
+    }
+
+    private static String message(String type, String body) {
+        return "%s%06x%s".formatted(type, body.length() / 2, body);
+    }
 }
