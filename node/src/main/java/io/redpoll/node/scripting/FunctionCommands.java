@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /// FCALL, FUNCTION.
 public final class FunctionCommands implements Family {
+    /// The time limit for all libraries of a client's FUNCTION RESTORE together, which FUNCTION KILL cannot stop.
+    private static final long RESTORE_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+
     /// The longest library from a master or a file, which Redis may have written. Compiling copies it several
     /// times.
     private static final int ACCEPTED_TEXT_BYTES_MAX =
@@ -349,7 +352,11 @@ public final class FunctionCommands implements Family {
         call.expect(Long.MAX_VALUE);
         var libraries = new ArrayList<FunctionLibrary>();
         long[] heapBytes = {0};
+        long beganNs = System.nanoTime();
         parser.read(call.at(2), textBytesMax(call), text -> {
+            if (!call.mustRun() && !call.isFromServer() && System.nanoTime() - beganNs > RESTORE_NS_MAX) {
+                throw LibraryLoader.timeout();
+            }
             var library = load(call, text);
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);

@@ -100,6 +100,10 @@ final class LibraryLoader {
         return new LibraryLoader(false, timer).load(text, engine, memoryMax);
     }
 
+    static CommandException timeout() {
+        return CommandException.error("Error registering functions: FUNCTION LOAD timeout");
+    }
+
     private static FunctionLibrary textOnly(LuaString text) {
         return new FunctionLibrary(
                 nameIn(text, firstLineEnd(text)),
@@ -187,7 +191,7 @@ final class LibraryLoader {
             }
             throw CommandException.ofLatin("ERR Error registering functions: " + ScriptEngine.message(error));
         } catch (LuaStopped stopped) {
-            throw CommandException.error("Error registering functions: FUNCTION LOAD timeout");
+            throw timeout();
         } finally {
             if (end != null) {
                 end.cancel(false);

@@ -4,8 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
+import io.redpoll.node.recovery.FunctionPayload;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The changes of scripts, and libraries of functions, on disk and on replicas.
@@ -68,10 +74,7 @@ class ScriptEffectsTest {
                 var peer = new RespClient(node.port())) {
             peer.ask(LIBRARY);
             var dump = peer.askBytes("FUNCTION DUMP");
-            var escaped = new StringBuilder();
-            for (int i = 0; i < dump.length - 2; i++) {
-                escaped.append(String.format("\\x%02x", dump[i]));
-            }
+            var escaped = new StringBuilder(escaped(Arrays.copyOf(dump, dump.length - 2)));
             peer.ask("FUNCTION FLUSH");
             assertEquals("+OK", peer.ask("FUNCTION RESTORE \"" + escaped + "\""));
             assertEquals("$kept", peer.ask("FCALL f 0"));
@@ -83,5 +86,26 @@ class ScriptEffectsTest {
                     "-ERR DUMP payload version or checksum are wrong",
                     peer.ask("FUNCTION RESTORE \"" + escaped + "\" REPLACE"));
         }
+    }
+
+    /// Each library is far below the limit for one.
+    @Test
+    @Tag("slow")
+    void restoreOfManySlowLibrariesTimesOut() throws Exception {
+        var text = "#!lua name=l%d\nfor i = 1, 2e7 do end redis.register_function('f%<d', function() end)";
+        var dump = FunctionPayload.write(IntStream.range(0, 2_000)
+                .mapToObj(i -> text.formatted(i).getBytes(StandardCharsets.US_ASCII))
+                .toList());
+        try (var node = TestServers.start();
+                var peer = new RespClient(node.port())) {
+            var reply = peer.ask("FUNCTION RESTORE \"" + escaped(dump) + "\"");
+
+            assertEquals("-ERR Error registering functions: FUNCTION LOAD timeout", reply);
+            assertEquals("-ERR Function not found", peer.ask("FCALL f0 0"));
+        }
+    }
+
+    private static String escaped(byte[] bytes) {
+        return HexFormat.of().withPrefix("\\x").formatHex(bytes);
     }
 }
