@@ -124,9 +124,9 @@ public final class Channels {
     }
 
     /// Like [#publish(Slice, Slice)], for a caller that can neither wait nor move to a worker thread. If there are
-    /// many patterns, a background thread compares them.
+    /// many patterns or subscribers, a background thread delivers the message.
     void publishSoon(Slice channel, Slice message) {
-        if (matchingSteps(channel) <= STEPS_AT_ONCE_MAX) {
+        if (matchingSteps(channel) + eventSubscriptions() <= STEPS_AT_ONCE_MAX) {
             publish(channel, message);
             return;
         }

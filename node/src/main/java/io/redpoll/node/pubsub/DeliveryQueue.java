@@ -7,8 +7,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Messages that a background thread delivers in order: keyspace events that are still to be compared with many
-/// patterns, and the messages that were published after them. Safe for any thread.
+/// Messages that a background thread delivers in order: keyspace events for many patterns or
+/// subscribers, and the messages that were published after them. Safe for any thread.
 final class DeliveryQueue {
     private static final long BYTES_MAX = HeapBudget.CLIENTS.bytesMax() / 8;
     private static final long BEHIND_BYTES = Math.min(256 << 10, BYTES_MAX / 4);

@@ -1,6 +1,7 @@
 package io.redpoll.node.pubsub;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
@@ -13,6 +14,7 @@ import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -64,6 +66,26 @@ class ChannelsTest {
 
         channels.unsubscribeAll(session);
         assertEquals(0, channels.eventSubscriptions());
+    }
+
+    @Test
+    void eventForManySubscribersIsDeliveredByAnotherThread() throws Exception {
+        var delivering = new CompletableFuture<Thread>();
+        var connection = new DiscardingConnection("here") {
+            @Override
+            public void execute(Runnable task) {
+                delivering.complete(Thread.currentThread());
+            }
+        };
+        var channel = Slice.of("__keyevent@0__:expired");
+        for (int id = 0; id < 1_000; id++) {
+            var session = new Session(id, connection, new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
+            channels.subscribe(session, Kind.CHANNEL, Name.of(channel));
+        }
+
+        channels.publishSoon(channel, Slice.of("key"));
+
+        assertNotSame(Thread.currentThread(), delivering.get());
     }
 
     @Test
