@@ -171,6 +171,7 @@ public final class ControlGroup implements AutoCloseable {
         suspendedIn = null;
         if (recovery.getState() == Thread.State.NEW) {
             recovery.start();
+            Thread.ofVirtual().name("log compaction").start(() -> new LogCompaction(this).repeatUntilClosed(this));
             Thread.ofVirtual().name("log watchdog").start(() -> new SlowLogWatchdog(this).repeatUntilClosed(this));
         }
     }

@@ -46,6 +46,7 @@ final class ControlMachine extends BaseStateMachine {
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
     private final Runnable leave;
     private final AtomicLong memberListsBytes = new AtomicLong();
+    private final AtomicLong bytesSinceSnapshot = new AtomicLong();
     private volatile ControlState state = ControlState.empty();
 
     /// The log's next index when this sentinel started. Until that index is known, every entry counts as written before
@@ -117,6 +118,7 @@ final class ControlMachine extends BaseStateMachine {
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         var log = transaction.getLogEntry();
+        bytesSinceSnapshot.addAndGet(log.getSerializedSize());
         var outcome = apply(log.getStateMachineLogEntry().getLogData(), log.getIndex() >= firstNewIndex);
         if (!isOutdated) {
             updateLastAppliedTermIndex(log.getTerm(), log.getIndex());
@@ -242,7 +244,13 @@ final class ControlMachine extends BaseStateMachine {
         DurableFile.write(file.toPath(), state.snapshot().toByteArray());
         var digest = MD5FileUtil.computeAndSaveMd5ForFile(file);
         storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), digest), at));
+        bytesSinceSnapshot.set(0);
         return at.getIndex();
+    }
+
+    /// The size of the entries that were applied since the start, or since this member last took a snapshot.
+    long bytesSinceSnapshot() {
+        return bytesSinceSnapshot.get();
     }
 
     @Override

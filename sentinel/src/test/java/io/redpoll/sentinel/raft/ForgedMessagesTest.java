@@ -242,6 +242,22 @@ class ForgedMessagesTest {
         Await.until("it is applied", () -> machine.state().sentinels().size() == 1);
     }
 
+    /// Without a snapshot, the next start, or a follower that is behind, would need the heap for all of them.
+    @Test
+    void fewLargeEntriesCauseASnapshot() throws Exception {
+        int entryBytes = 500 << 10;
+        var entry = ControlEntry.newBuilder().setPart("x".repeat(entryBytes));
+        long count = LogCompaction.BYTES_MAX / entryBytes + 1;
+        assertTrue(count < 1_000, "Ratis would take one by itself");
+
+        for (long i = 0; i < count; i++) {
+            append(i, change(entry), i);
+        }
+
+        var log = member.group.division().getRaftLog();
+        Await.until("a snapshot has replaced them", () -> log.getStartIndex() > 0);
+    }
+
     @Test
     void entriesThatASnapshotCoversStayCharged() throws Exception {
         var memberLists = new EntryRate(100 << 10, Duration.ofDays(1), MonotonicClock.SYSTEM);

@@ -1,0 +1,42 @@
+package io.redpoll.sentinel.raft;
+
+import io.redpoll.sentinel.state.StateLimits;
+import java.io.IOException;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.SnapshotManagementRequest;
+import org.apache.ratis.rpc.CallId;
+
+/// Takes a snapshot when the entries since the last one are large. Ratis only counts them, and at a start it keeps all
+/// of them in the heap.
+final class LogCompaction implements PeriodicCheck {
+    static final long BYTES_MAX = StateLimits.PROCESS.heapBytes() / 8;
+
+    private static final long CHECK_MS = 500;
+    private static final ClientId CLIENT = ClientId.randomId();
+
+    private final ControlGroup group;
+
+    LogCompaction(ControlGroup group) {
+        this.group = group;
+    }
+
+    @Override
+    public long intervalMs() {
+        return CHECK_MS;
+    }
+
+    @Override
+    public void check() throws IOException {
+        var division = group.division();
+        if (division.getStateMachine() instanceof ControlMachine machine && machine.bytesSinceSnapshot() > BYTES_MAX) {
+            var request = SnapshotManagementRequest.newCreate(
+                    CLIENT,
+                    division.getId(),
+                    RaftInstance.GROUP,
+                    CallId.getAndIncrement(),
+                    GroupClient.REQUEST_MS_MAX,
+                    1);
+            division.getRaftServer().snapshotManagement(request);
+        }
+    }
+}
