@@ -13,6 +13,7 @@ import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.proto.rpc.TakeOverRequest;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -95,8 +96,7 @@ final class Failover {
 
     private void run(FailoverOptions wanted, FollowedListener followed) {
         try {
-            long position = member.pauseWritesForFailover();
-            var successor = awaitSuccessor(wanted, position);
+            var successor = awaitSuccessor(wanted);
             if (successor == null) {
                 member.resumeWrites();
                 return;
@@ -111,10 +111,16 @@ final class Failover {
         }
     }
 
-    /// Waits for a replica that has all writes; null after the timeout or a cancellation.
-    private @Nullable GrpcReplica awaitSuccessor(FailoverOptions wanted, long position) {
+    /// Pauses writes, and waits for a replica that has all of them; null after the timeout or a cancellation.
+    private @Nullable GrpcReplica awaitSuccessor(FailoverOptions wanted) {
         long began = member.data().time().nowNs();
         long limitNs = wanted.timeoutMs() == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(wanted.timeoutMs());
+        BooleanSupplier isOverdue = () -> member.data().time().nowNs() - began >= limitNs;
+        if (!member.pauseWritesForFailover(() -> aborted || isOverdue.getAsBoolean())) {
+            LOG.log(Level.WARNING, "FAILOVER: cancelled while it waited for a slow command");
+            return null;
+        }
+        long position = member.data().journal().end();
         while (!aborted && member.isLeading()) {
             for (var feed : member.feeds().nodes()) {
                 boolean isWanted = wanted.target() == null
@@ -123,7 +129,7 @@ final class Failover {
                     return feed;
                 }
             }
-            if (member.data().time().nowNs() - began >= limitNs) {
+            if (isOverdue.getAsBoolean()) {
                 var target = wanted.target();
                 if (target != null && wanted.isForced()) {
                     LOG.log(

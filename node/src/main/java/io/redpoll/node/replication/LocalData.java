@@ -13,6 +13,7 @@ import io.redpoll.node.recovery.SnapshotStarter;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.rpc.Position;
 import io.redpoll.proto.time.MonotonicClock;
+import java.util.function.BooleanSupplier;
 
 /// This node's copy of the shard: the keyspace, its journal, and the classes that save both to disk.
 ///
@@ -56,8 +57,19 @@ public record LocalData(
 
     /// Waits for all writes that began before a restriction, such as a pause, was set.
     void awaitWrites() {
-        keyspace().locks().passAll();
+        awaitWrites(() -> false);
+    }
+
+    /// Like [#awaitWrites()].
+    ///
+    /// @param givesUp asked repeatedly while a slow command runs
+    /// @return false if the caller has given up
+    boolean awaitWrites(BooleanSupplier givesUp) {
+        if (!keyspace().locks().passAll(givesUp)) {
+            return false;
+        }
         dispatch.awaitEvictions();
         expirer.awaitSweep();
+        return true;
     }
 }

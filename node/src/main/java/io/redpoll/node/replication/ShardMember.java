@@ -319,9 +319,12 @@ public final class ShardMember implements AutoCloseable {
                     .setPosition(data.position())
                     .build();
         }
-        holdForHandOver(request.getMilliseconds());
+        long endNs = data.time().nowNs() + TimeUnit.MILLISECONDS.toNanos(request.getMilliseconds());
+        boolean isPaused =
+                holdForHandOver(request.getMilliseconds(), () -> data.time().nowNs() - endNs > 0);
         return PauseReply.newBuilder()
-                .setPaused(true)
+                .setPaused(isPaused)
+                .setReason(isPaused ? "" : "a slow command has not ended")
                 .setPosition(data.position())
                 .build();
     }
@@ -444,22 +447,24 @@ public final class ShardMember implements AutoCloseable {
 
     /// Pauses writes until this node is not the leader any more, or until [#resumeWrites()].
     ///
-    /// @return the position after the last write
-    long pauseWritesForFailover() {
-        holdForHandOver(FAILOVER_MS_MAX);
-        return data.journal().end();
+    /// @return false if the caller has given up waiting for a slow command
+    boolean pauseWritesForFailover(BooleanSupplier givesUp) {
+        return holdForHandOver(FAILOVER_MS_MAX, givesUp);
     }
 
     /// Pauses writes for a hand-over. In strict mode, it also pauses reads, and waits until replicas have confirmed all
     /// held replies. Otherwise clients whose replies are still held when this node steps down would get no reply.
-    private void holdForHandOver(long milliseconds) {
+    private boolean holdForHandOver(long milliseconds, BooleanSupplier givesUp) {
         boolean isStrict = gate.config().isStrict();
         leaderlessPause.pauseWrites(milliseconds, isStrict);
-        data.awaitWrites();
+        if (!data.awaitWrites(givesUp)) {
+            return false;
+        }
         feeds.quorum().askForAcknowledgements(data.time().nowNs());
         if (isStrict) {
             gate.awaitReplies(CONFIRMATION_NS_MAX);
         }
+        return true;
     }
 
     void resumeWrites() {

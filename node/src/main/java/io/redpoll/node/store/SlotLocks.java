@@ -5,6 +5,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /// One lock for each hash slot. Only the thread that holds a slot's lock reads and writes its keys, in every
 /// database.
@@ -27,6 +28,7 @@ public final class SlotLocks {
     private static final long SLEEP_NS_MIN = 2_000;
     private static final long SLEEP_NS_MAX = 100_000;
     private static final int SLEEPS_FOR_WANTING = 2;
+    private static final long PASS_STEP_NS = 10_000_000;
     private static final long OUT_OF_ORDER_STEP_NS = 10_000_000;
 
     /// How long a thread that already holds locks waits for another one before it releases them all and retries.
@@ -124,10 +126,33 @@ public final class SlotLocks {
     /// Waits until every lock that is held now has been released. Takes only one lock at a time, so that other slots
     /// are not blocked.
     public void passAll() {
+        passAll(() -> false);
+    }
+
+    /// Like [#passAll()].
+    ///
+    /// @return false if the caller has given up: see [#pass(int, BooleanSupplier)]
+    public boolean passAll(BooleanSupplier givesUp) {
         for (int slot = 0; slot < words.length; slot++) {
-            lock(slot);
-            unlock(slot);
+            if (!pass(slot, givesUp)) {
+                return false;
+            }
         }
+        return true;
+    }
+
+    /// Waits until the present holder of a lock has released it.
+    ///
+    /// @param givesUp asked repeatedly, but only while the lock is [held for long][#isHeldForLong(int)]
+    /// @return false if the caller has given up
+    public boolean pass(int slot, BooleanSupplier givesUp) {
+        while (!tryLock(slot, PASS_STEP_NS)) {
+            if (isHeldForLong(slot) && givesUp.getAsBoolean()) {
+                return false;
+            }
+        }
+        unlock(slot);
+        return true;
     }
 
     private boolean tryLockNext(int slot, long patienceNs) {

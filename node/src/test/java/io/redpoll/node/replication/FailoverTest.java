@@ -132,6 +132,20 @@ class FailoverTest {
     }
 
     @Test
+    void timeoutEndsTheWaitForASlowCommand() {
+        var a = start("a");
+        start("b").replicaOf(a);
+        a.keyspace.locks().forLongCommands().lock(0);
+        try {
+            assertEquals("OK", a.call("FAILOVER TIMEOUT 1"));
+            TestNode.await("the failover to end", () -> a.member.failover().state() == Failover.State.NO_FAILOVER);
+            assertEquals("OK", a.call("SET key 1"));
+        } finally {
+            a.keyspace.locks().unlock(0);
+        }
+    }
+
+    @Test
     void replicaTakesOverOnlyFromItsMasterInTheNextEpoch() {
         var a = start("a");
         var b = start("b");
