@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -75,6 +76,7 @@ public final class SlotMigrations implements AutoCloseable {
     private static final int ATTEMPTS_WITHOUT_MEMORY = 3;
 
     /// The pause after a failed attempt, in which the target can delete copies or get a new master.
+    private static final long SLOW_COMMAND_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(1);
     private static final long RETRY_MS = 500;
 
     /// The most migrations, finished or not.
@@ -450,7 +452,14 @@ public final class SlotMigrations implements AutoCloseable {
                 sender.confirm();
                 awaitMajority(migration);
             } while (sender.sendChanges() && ++rounds < ROUNDS_MAX);
-            freeze(transfer);
+            while (!tryFreeze(transfer, some)) {
+                longestHoldNs = Math.max(longestHoldNs, freeze.end());
+                migration.enter(SlotMigration.State.MOVING, "waiting for a slow command", clock.nowMs());
+                if (!passLocks(some, () -> migration.state().isOver() || hasFailedOver(migration))) {
+                    throw new IOException("cancelled");
+                }
+                sender.sendChanges();
+            }
             sender.sendChanges();
             long targetEpoch = sender.confirm().getEpoch();
             return commit(migration, transfer, own.getEpoch(), targetEpoch);
@@ -488,16 +497,17 @@ public final class SlotMigrations implements AutoCloseable {
         return !slots.isMaster() || receiver == null || !receiver.getMaster().equals(migration.target);
     }
 
-    /// Holds back commands on the slots. When this returns, no such command is in progress.
-    private void freeze(SlotTransfer transfer) {
+    /// Holds back commands on the slots, and waits for those in progress.
+    ///
+    /// @return false if a slow command has not ended in time. Other clients should not wait for it
+    private boolean tryFreeze(SlotTransfer transfer, BitSet slots) {
         freeze.begin(transfer.getSlotsList());
-        var locks = dispatch.keyspace().locks();
-        for (var range : transfer.getSlotsList()) {
-            for (int slot = range.getFirst(); slot <= range.getLast(); slot++) {
-                locks.lock(slot);
-                locks.unlock(slot);
-            }
-        }
+        long beganNs = System.nanoTime();
+        return passLocks(slots, () -> System.nanoTime() - beganNs > SLOW_COMMAND_WAIT_NS_MAX);
+    }
+
+    private boolean passLocks(BitSet slots, BooleanSupplier givesUp) {
+        return slots.stream().allMatch(slot -> dispatch.keyspace().locks().pass(slot, givesUp));
     }
 
     /// Asks the sentinels to commit the transfer. Returns only when it is certain which shard owns the slots,

@@ -129,6 +129,30 @@ class SlotMigrationsTest {
     }
 
     @Test
+    void otherSlotsAreServedWhileTheMigrationWaitsForASlowCommand() throws IOException {
+        cluster.holdProposals(Proposal::hasAssign);
+        cluster.atSource.ask("CLUSTER MIGRATESLOTS SLOTSRANGE 0 " + SLOT + " NODE " + cluster.targetId);
+        cluster.awaitHeldProposal();
+        try (var slow = new RespClient(cluster.source.port())) {
+            var script = "EVAL \"while ARGV[1] == 'long' do end return 1\" 1 {k} ";
+            assertEquals(":1", slow.ask(script + "short")); // a first run locks all slots
+            cluster.atSource.ask("CONFIG SET busy-reply-threshold 1");
+            slow.send(script + "long");
+            Await.until("the script runs", () -> cluster.atSource.ask("GET {k}").startsWith("-BUSY"));
+            cluster.releaseProposals();
+            Await.until(
+                    "the migration has noticed it",
+                    () -> cluster.atSource.ask("CLUSTER GETSLOTMIGRATIONS").contains("slow command"));
+
+            assertEquals("+OK", cluster.atSource.ask("SET b served"));
+
+            assertEquals("+OK", cluster.atSource.ask("SCRIPT KILL"));
+            awaitState("success");
+        }
+        assertEquals("$served", cluster.atTarget.ask("GET b"));
+    }
+
+    @Test
     void cancelledSlotsStayAlthoughTheSentinelsComeBack() throws IOException {
         cluster.holdProposals(proposal -> proposal.getTransfer().getStep() != Step.BEGIN);
         migrate("");
