@@ -23,6 +23,9 @@ import io.redpoll.proto.bytes.Slice;
 /// An expired field is never returned, even if it has not been removed yet. A field that gets an expiry time in the
 /// past is deleted, which is journalled as HDEL.
 public final class HashExpiryCommands implements Family {
+    private static final int FIRST_CONDITION = 3;
+    private static final int CONDITIONS_MAX = 4;
+
     private static final String EXPIRY =
             "EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds";
     private static final String CONDITION = " [NX|XX|GT|LT]";
@@ -84,9 +87,8 @@ public final class HashExpiryCommands implements Family {
         var hash = call.hashes();
         hash.claim(call.at(1));
         long at = time(call, call.longAt(2), seconds, relative);
-        var condition = call.at(3);
-        boolean isConditional = condition.is("NX") || condition.is("XX") || condition.is("GT") || condition.is("LT");
-        int first = firstField(call, isConditional ? 4 : 3, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
+        int fieldsIndex = afterConditions(call);
+        int first = firstField(call, fieldsIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
         reserveCopies(call, first, at);
         var changed = new Changed(call, first);
         call.reply().array(call.count() - first);
@@ -94,7 +96,7 @@ public final class HashExpiryCommands implements Family {
             long current = hash.expiresAt(call.at(i));
             if (current == NO_FIELD) {
                 call.reply().integer(NO_FIELD);
-            } else if (isConditional && !holds(condition, current, at)) {
+            } else if (!allHold(call, fieldsIndex, current, at)) {
                 call.reply().integer(0);
             } else {
                 changed.add(i);
@@ -102,6 +104,29 @@ public final class HashExpiryCommands implements Family {
             }
         }
         changed.endExpiry(hash, at);
+    }
+
+    /// The index after the conditions. A client may give one, but a Valkey master passes on several, such as XX GT.
+    private static int afterConditions(Call call) {
+        int end = Math.min(call.count(), FIRST_CONDITION + (call.mustRun() ? CONDITIONS_MAX : 1));
+        int index = FIRST_CONDITION;
+        while (index < end && isCondition(call.at(index))) {
+            index++;
+        }
+        return index;
+    }
+
+    private static boolean isCondition(Slice word) {
+        return word.is("NX") || word.is("XX") || word.is("GT") || word.is("LT");
+    }
+
+    private static boolean allHold(Call call, int fieldsIndex, long current, long at) {
+        for (int i = FIRST_CONDITION; i < fieldsIndex; i++) {
+            if (!holds(call.at(i), current, at)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /// Reserves memory for the fields from `first` on: a value is copied when it gets or loses its expiry time.

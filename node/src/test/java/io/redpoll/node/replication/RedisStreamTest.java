@@ -72,6 +72,17 @@ class RedisStreamTest {
         assertEquals("[[$1-1, [$f, $v]], [$1-2, [$f, $v]]]", ours.ask("XRANGE s - +"));
     }
 
+    @Test
+    void expiryOfAFieldMayHaveSeveralConditionsAsInValkey() throws IOException {
+        var link = master.nextLink().sendEmptyFile();
+        link.send(command("HSET h f 1 g 2")
+                + command("HPEXPIREAT h 5000000000000 FIELDS 1 f")
+                + command("HPEXPIREAT h 4000000000000 XX LT FIELDS 2 f g")
+                + command("INCR last"));
+        awaitReply("$1", "GET last");
+        assertEquals("[:4000000000000, :-1]", ours.ask("HPEXPIRETIME h FIELDS 2 f g"));
+    }
+
     /// A Redis replica passes on the stream of its master, so no SELECT follows its file.
     @Test
     void theStreamBeginsInTheDatabaseThatTheFileNames() throws IOException {
