@@ -195,7 +195,7 @@ final class Eviction {
     }
 
     private boolean evictFrom(int slot, EvictionPolicy policy) {
-        long word = table.segmentAt(slot, random.nextLong());
+        long word = policy.onlyVolatile() ? volatileSegment(slot) : table.segmentAt(slot, random.nextLong());
         if (word == 0) {
             return false;
         }
@@ -204,9 +204,12 @@ final class Eviction {
         int samples = isRandom(policy) ? 1 : config.samples();
         long worst = 0;
         long worstScore = Long.MIN_VALUE;
+        boolean hasExpiry = false;
         for (int looked = 0; looked < cells && samples > 0; looked++) {
             long entry = Memory.getLong(Segment.bucketAddress(word, 0) + cell * 8L);
             long record = Segment.record(entry);
+            hasExpiry |=
+                    record != 0 && (KeyRecord.expires(record) || KeyRecord.encoding(record) == Encoding.TIMED_TABLE);
             if (record != 0
                     && Access.hasRoomToRemove(record)
                     && (!policy.onlyVolatile() || KeyRecord.expires(record))) {
@@ -220,12 +223,30 @@ final class Eviction {
             cell = cell + 1 == cells ? 0 : cell + 1;
         }
         if (worst == 0) {
+            if (!hasExpiry) {
+                Segment.setEarliest(word, Database.NEVER); // all records were checked
+            }
             return false;
         }
         table.locate(slot, word, worst);
         keyBytes += KeyRecord.keyLength(Segment.record(worst));
         access.remove(Segment.record(worst), Removal.EVICTED);
         return true;
+    }
+
+    /// From a random position on, the first segment in which a key may expire; 0 if the slot is empty. In a large slot,
+    /// a
+    /// random segment would rarely have one of a few such keys.
+    private long volatileSegment(int slot) {
+        long first = table.segmentAt(slot, random.nextLong());
+        long word = first;
+        while (word != 0 && Segment.earliest(word) == Database.NEVER) {
+            word = table.segmentAt(slot, Segment.end(word));
+            if (word == first) {
+                break; // a key may expire at the end of time
+            }
+        }
+        return word;
     }
 
     private static boolean isRandom(EvictionPolicy policy) {

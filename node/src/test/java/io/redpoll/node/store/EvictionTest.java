@@ -65,6 +65,21 @@ class EvictionTest {
     }
 
     @Test
+    void onlyVolatileKeyOfALargeSlotIsFound() {
+        store.config.policy(EvictionPolicy.VOLATILE_LRU);
+        for (int i = 0; i < 500_000; i++) {
+            store.set("{t}" + i, "", Strings.NO_EXPIRY);
+        }
+        store.config.maxmemoryBytes(1);
+
+        for (int i = 0; i < 100; i++) {
+            store.set("{t}volatile" + i, "", 2_000_000);
+            assertFalse(store.keyspace.evictExactly(store.access));
+            assertEquals(0, store.keyspace.volatileKeys(0));
+        }
+    }
+
+    @Test
     void failureNamesTheSlotThatASlowCommandHolds() {
         store.config.policy(EvictionPolicy.ALLKEYS_LRU);
         store.set("k", "v".repeat(100_000), Strings.NO_EXPIRY);
