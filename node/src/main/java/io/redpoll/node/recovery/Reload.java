@@ -58,7 +58,7 @@ public final class Reload {
         });
     }
 
-    private void alone(Work work) throws IOException {
+    private void alone(SnapshotStarter.Work<IOException> work) throws IOException {
         rewriter.cancel();
         try {
             if (!cuts.awaitTurn(TURN_MS_MAX)) {
@@ -71,7 +71,7 @@ public final class Reload {
         cuts.beginApplying();
         dispatch.keyspace().locks().lockAll();
         try {
-            work.run();
+            cuts.exclusively(work); // a promotion appends to the journal without any slot lock
         } finally {
             dispatch.keyspace().locks().unlockAll();
             cuts.endApplying();
@@ -158,11 +158,5 @@ public final class Reload {
                 }
             }
         }
-    }
-
-    /// An operation that reads or writes files.
-    @FunctionalInterface
-    private interface Work {
-        void run() throws IOException;
     }
 }

@@ -94,7 +94,7 @@ public final class SnapshotStarter {
     public Snapshot cut(SnapshotSink sink, Runnable atTheCut) {
         applying.lock();
         try {
-            var begun = keyspace.cut(sink, () -> exclusively(atTheCut));
+            var begun = keyspace.cut(sink, () -> exclusively(atTheCut::run));
             current = begun;
             return begun;
         } finally {
@@ -104,8 +104,16 @@ public final class SnapshotStarter {
 
     /// Runs a change of the journal that holds no slot lock, either before or after a snapshot notes its position.
     /// Unlike [#beginApplying()], this does not wait while a snapshot waits for a slow command.
-    public synchronized void exclusively(Runnable change) {
+    public synchronized <E extends Exception> void exclusively(Work<E> change) throws E {
         change.run();
+    }
+
+    /// An operation that changes the journal, or relies on its position.
+    ///
+    /// @param <E> its failure
+    @FunctionalInterface
+    public interface Work<E extends Exception> {
+        void run() throws E;
     }
 
     public void beginApplying() {

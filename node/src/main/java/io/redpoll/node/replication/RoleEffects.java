@@ -145,7 +145,7 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public void betweenSnapshots(Runnable change) {
-        data.cuts().exclusively(change);
+        data.cuts().exclusively(change::run);
     }
 
     @Override
