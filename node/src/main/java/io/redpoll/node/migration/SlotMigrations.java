@@ -75,8 +75,11 @@ public final class SlotMigrations implements AutoCloseable {
     /// Fewer attempts if the target has reached `maxmemory`, because each one fills it, and its clients get OOM.
     private static final int ATTEMPTS_WITHOUT_MEMORY = 3;
 
+    /// How long frozen slots wait for a slow command at first. It is doubled on each retry, because a series of such
+    /// commands would otherwise keep the slots from ever moving.
+    private static final long SLOW_COMMAND_WAIT_MS = 1_000;
+
     /// The pause after a failed attempt, in which the target can delete copies or get a new master.
-    private static final long SLOW_COMMAND_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(1);
     private static final long RETRY_MS = 500;
 
     /// The most migrations, finished or not.
@@ -446,19 +449,13 @@ public final class SlotMigrations implements AutoCloseable {
             for (int slot = some.nextSetBit(0); slot >= 0; slot = some.nextSetBit(slot + 1)) {
                 sender.send(slot);
             }
-            sender.sendChanges();
-            int rounds = 0;
-            do {
-                sender.confirm();
-                awaitMajority(migration);
-            } while (sender.sendChanges() && ++rounds < ROUNDS_MAX);
-            while (!tryFreeze(transfer, some)) {
-                longestHoldNs = Math.max(longestHoldNs, freeze.end());
-                migration.enter(SlotMigration.State.MOVING, "waiting for a slow command", clock.nowMs());
-                if (!passLocks(some, () -> migration.state().isOver() || hasFailedOver(migration))) {
-                    throw new IOException("cancelled");
+            catchUp(sender, migration);
+            for (long waitMs = SLOW_COMMAND_WAIT_MS; !tryFreeze(transfer, some, waitMs); waitMs *= 2) {
+                if (freeze.isOverdue()) {
+                    return "a slow command did not end within cluster-slot-migration-write-pause-timeout";
                 }
-                sender.sendChanges();
+                awaitSlowCommands(some, migration);
+                catchUp(sender, migration);
             }
             sender.sendChanges();
             long targetEpoch = sender.confirm().getEpoch();
@@ -475,6 +472,16 @@ public final class SlotMigrations implements AutoCloseable {
         } finally {
             longestHoldNs = Math.max(longestHoldNs, freeze.end());
         }
+    }
+
+    /// Sends changes until few are left. Returns just after a majority of the sentinels has answered.
+    private void catchUp(SlotSender sender, SlotMigration migration) throws IOException, InterruptedException {
+        sender.sendChanges();
+        int rounds = 0;
+        do {
+            sender.confirm();
+            awaitMajority(migration);
+        } while (sender.sendChanges() && ++rounds < ROUNDS_MAX);
     }
 
     /// Returns just after a majority of the sentinels has committed a proposal that changes nothing.
@@ -500,10 +507,19 @@ public final class SlotMigrations implements AutoCloseable {
     /// Holds back commands on the slots, and waits for those in progress.
     ///
     /// @return false if a slow command has not ended in time. Other clients should not wait for it
-    private boolean tryFreeze(SlotTransfer transfer, BitSet slots) {
+    private boolean tryFreeze(SlotTransfer transfer, BitSet slots, long waitMs) {
         freeze.begin(transfer.getSlotsList());
-        long beganNs = System.nanoTime();
-        return passLocks(slots, () -> System.nanoTime() - beganNs > SLOW_COMMAND_WAIT_NS_MAX);
+        long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
+        return passLocks(slots, () -> System.nanoTime() - endNs > 0 || freeze.isOverdue());
+    }
+
+    /// Serves the frozen slots again, and waits for the commands in progress.
+    private void awaitSlowCommands(BitSet slots, SlotMigration migration) throws IOException {
+        longestHoldNs = Math.max(longestHoldNs, freeze.end());
+        migration.enter(SlotMigration.State.MOVING, "waiting for a slow command", clock.nowMs());
+        if (!passLocks(slots, () -> migration.state().isOver() || hasFailedOver(migration))) {
+            throw new IOException("cancelled");
+        }
     }
 
     private boolean passLocks(BitSet slots, BooleanSupplier givesUp) {
