@@ -67,10 +67,11 @@ final class Subscriber {
 
     private record Delivery(Subscriber subscriber, Message message, Kind kind, Name subscribed)
             implements Mailbox.PushMessage {
+        private static final int BULK_FRAMING_BYTES_MAX = "$2147483647\r\n\r\n".length();
 
         @Override
         public int bytes() {
-            return message.bytes(kind) + ownBytes();
+            return message.bytes(kind) + (kind == Kind.PATTERN ? BULK_FRAMING_BYTES_MAX + ownBytes() : 0);
         }
 
         /// A pattern may outlive its subscription here.
