@@ -183,10 +183,10 @@ public final class ControlGroup implements AutoCloseable {
         return running == null || suspendedIn != null ? null : running.machine.logFailure();
     }
 
-    /// Whether the former lists of members take much heap. Only a restart of this member frees them.
-    boolean hasManyMemberLists() {
+    /// Whether Ratis keeps much heap that only a restart of this member frees.
+    boolean retainsMuchHeap() {
         var running = instance;
-        return running != null && running.machine.memberListsBytes() > StateLimits.PROCESS.heapBytes() / 4;
+        return running != null && running.machine.retainedBytes() > StateLimits.PROCESS.heapBytes() / 4;
     }
 
     /// Stops this member, which stays in the group. [#state()] stays as it is until the next [move][#move].

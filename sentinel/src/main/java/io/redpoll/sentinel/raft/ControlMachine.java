@@ -45,7 +45,7 @@ final class ControlMachine extends BaseStateMachine {
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
     private final Runnable leave;
-    private final AtomicLong memberListsBytes = new AtomicLong();
+    private final AtomicLong retainedBytes = new AtomicLong();
     private final AtomicLong bytesSinceSnapshot = new AtomicLong();
     private volatile ControlState state = ControlState.empty();
 
@@ -158,12 +158,16 @@ final class ControlMachine extends BaseStateMachine {
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
-        memberListsBytes.addAndGet(EntryRate.heapBytes(members.getSerializedSize()));
+        addRetained(EntryRate.heapBytes(members.getSerializedSize()));
     }
 
-    /// The heap for the lists of members that were applied since the start.
-    long memberListsBytes() {
-        return memberListsBytes.get();
+    void addRetained(long bytes) {
+        retainedBytes.addAndGet(bytes);
+    }
+
+    /// The heap that Ratis keeps until it stops: for lists of members, and for entries that a snapshot has skipped.
+    long retainedBytes() {
+        return retainedBytes.get();
     }
 
     @Override

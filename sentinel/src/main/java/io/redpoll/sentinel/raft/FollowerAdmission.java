@@ -59,7 +59,7 @@ final class FollowerAdmission {
     /// The term of the last entry that was charged.
     private long lastTerm;
 
-    /// @param memberLists limits what Ratis keeps until it stops: lists of members, and replaced or skipped entries
+    /// @param memberLists limits the entries with a list of members, and those that replace others
     FollowerAdmission(RaftServer server, Supplier<ControlState> state, EntryRate memberLists, StateLimits limits) {
         this.server = server;
         this.state = state;
@@ -230,9 +230,12 @@ final class FollowerAdmission {
     }
 
     /// Ratis frees an entry when it applies it. So it keeps the entries that a snapshot skips, until it stops.
-    private void chargeCovered(long snapshotIndex) {
+    private void chargeCovered(long snapshotIndex) throws IOException {
         var covered = unappliedBytes.headMap(snapshotIndex, true);
-        memberLists.add(covered.values().stream().mapToInt(Integer::intValue).sum());
+        if (division().getStateMachine() instanceof ControlMachine machine) {
+            machine.addRetained(
+                    covered.values().stream().mapToLong(Integer::longValue).sum());
+        }
         covered.clear();
     }
 

@@ -9,7 +9,7 @@ import java.util.logging.Logger;
 /// Restarts the Raft member after its disk was full or has failed. After a failed write to its log, Ratis never writes
 /// again, and after a vote that it could not save, it stays a candidate without asking for votes.
 ///
-/// Also restarts it after very many elections, because Ratis keeps a list of members for each.
+/// Also restarts it if Ratis retains much heap, as after very many elections: it keeps a list of members for each.
 final class LogRecovery implements PeriodicCheck {
     private static final Logger LOG = Logger.getLogger(LogRecovery.class.getName());
     private static final long CHECK_MS = 2_000;
@@ -43,7 +43,7 @@ final class LogRecovery implements PeriodicCheck {
                     ErrorText.of(failure));
         }
         boolean mayBeStuck = wasFull && !isFull && group.leader().isEmpty();
-        if (failure != null || mayBeStuck || group.hasManyMemberLists()) {
+        if (failure != null || mayBeStuck || group.retainsMuchHeap()) {
             group.suspend();
         }
         wasFull = isFull;

@@ -1,7 +1,6 @@
 package io.redpoll.sentinel.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,7 +15,6 @@ import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
@@ -204,7 +202,7 @@ class ForgedMessagesTest {
             machine.event().notifyConfigurationChanged(1, i, list);
         }
 
-        Await.until("the restart", () -> member.group.isBehind() && !member.group.hasManyMemberLists());
+        Await.until("the restart", () -> member.group.isBehind() && !member.group.retainsMuchHeap());
     }
 
     /// The snapshot and the log name different members for the same index.
@@ -259,17 +257,14 @@ class ForgedMessagesTest {
     }
 
     @Test
-    void entriesThatASnapshotCoversStayCharged() throws Exception {
-        var memberLists = new EntryRate(100 << 10, Duration.ofDays(1), MonotonicClock.SYSTEM);
-        var follower = new FollowerAdmission(
-                member.group.division().getRaftServer(), ControlState::empty, memberLists, StateLimits.PROCESS);
-        var entry = change(ControlEntry.newBuilder().setPart("x".repeat(200 << 10)));
-        follower.append(request(0, entry, -1).toByteString().asReadOnlyByteBuffer());
+    void entriesThatASnapshotSkipsCountTowardsARestart() throws Exception {
+        int entryBytes = 200 << 10;
+        append(0, change(ControlEntry.newBuilder().setPart("x".repeat(entryBytes))), -1);
 
-        var snapshot = snapshot(UUID.randomUUID().toString(), new byte[0], members(), 1);
-        follower.install(snapshot.toByteString().asReadOnlyByteBuffer());
+        install(UUID.randomUUID().toString(), new byte[0]);
 
-        assertFalse(memberLists.hasRoom());
+        var machine = (ControlMachine) member.group.division().getStateMachine();
+        assertTrue(machine.retainedBytes() > entryBytes);
     }
 
     private static void assertRefused(String reason, Executable request) {
@@ -300,12 +295,6 @@ class ForgedMessagesTest {
     }
 
     private void install(String id, byte[] file, LogEntryProto.Builder members, long term) throws IOException {
-        assertTrue(forger.installSnapshot(snapshot(id, file, members, term))
-                .getServerReply()
-                .getSuccess());
-    }
-
-    private InstallSnapshotRequestProto snapshot(String id, byte[] file, LogEntryProto.Builder members, long term) {
         var request = InstallSnapshotRequestProto.newBuilder()
                 .setServerRequest(header())
                 .setLeaderTerm(term)
@@ -319,7 +308,7 @@ class ForgedMessagesTest {
                 .setData(ByteString.copyFrom(file))
                 .setFileDigest(ByteString.copyFrom(MD5FileUtil.newMD5().digest(file)))
                 .setDone(true);
-        return request.build();
+        assertTrue(forger.installSnapshot(request.build()).getServerReply().getSuccess());
     }
 
     private RaftRpcRequestProto.Builder header() {
