@@ -92,8 +92,8 @@ class ScriptEffectsTest {
     @Test
     @Tag("slow")
     void restoreOfManySlowLibrariesTimesOut() throws Exception {
-        var text = "#!lua name=l%d\nfor i = 1, 2e7 do end redis.register_function('f%<d', function() end)";
-        var dump = FunctionPayload.write(IntStream.range(0, 2_000)
+        var text = "#!lua name=l%d\nfor i = 1, 1e7 do end redis.register_function('f%<d', function() end)";
+        var dump = FunctionPayload.write(IntStream.range(0, 5_000)
                 .mapToObj(i -> text.formatted(i).getBytes(StandardCharsets.US_ASCII))
                 .toList());
         try (var node = TestServers.start();

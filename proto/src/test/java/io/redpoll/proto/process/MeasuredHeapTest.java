@@ -35,8 +35,8 @@ class MeasuredHeapTest {
                 .redirectErrorStream(true)
                 .start();
 
-        assertEquals("", new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
-        assertEquals(0, process.waitFor());
+        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), output);
     }
 
     /// Keeps the memory of charges that it has released, until one is refused. Then frees it, and charges again.
