@@ -234,9 +234,8 @@ final class Eviction {
         return true;
     }
 
-    /// From a random position on, the first segment in which a key may expire; 0 if the slot is empty. In a large slot,
-    /// a
-    /// random segment would rarely have one of a few such keys.
+    /// From a random position on, the first segment in which a key may expire; 0 if the slot is empty. In a large
+    /// slot, a random segment would rarely have one of a few such keys.
     private long volatileSegment(int slot) {
         long first = table.segmentAt(slot, random.nextLong());
         long word = first;

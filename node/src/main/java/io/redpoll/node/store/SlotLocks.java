@@ -204,8 +204,7 @@ public final class SlotLocks {
     }
 
     /// Gives the threads that wait for a lock out of order a moment to take it. Called by a thread that has released
-    /// all
-    /// its locks in order to retry. It does not wait for their success, because scripts can try again for ever.
+    /// all its locks in order to retry. It does not wait for their success, because scripts can try again for ever.
     ///
     /// @return whether none of them is waiting any more
     public boolean awaitWanting() {
