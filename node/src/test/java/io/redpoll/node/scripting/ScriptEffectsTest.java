@@ -92,9 +92,11 @@ class ScriptEffectsTest {
     @Test
     @Tag("slow")
     void restoreOfManySlowLibrariesTimesOut() throws Exception {
-        var text = "#!lua name=l%d\nfor i = 1, 1e7 do end redis.register_function('f%<d', function() end)";
         var dump = FunctionPayload.write(IntStream.range(0, 5_000)
-                .mapToObj(i -> text.formatted(i).getBytes(StandardCharsets.US_ASCII))
+                .mapToObj(
+                        "#!lua name=l%d\nfor i = 1, 1e7 do end redis.register_function('f%<d', function() end)"
+                                ::formatted)
+                .map(text -> text.getBytes(StandardCharsets.US_ASCII))
                 .toList());
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
