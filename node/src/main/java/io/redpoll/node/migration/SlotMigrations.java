@@ -522,8 +522,8 @@ public final class SlotMigrations implements AutoCloseable {
         }
     }
 
-    private boolean passLocks(BitSet slots, BooleanSupplier givesUp) {
-        return slots.stream().allMatch(slot -> dispatch.keyspace().locks().pass(slot, givesUp));
+    private boolean passLocks(BitSet slots, BooleanSupplier isCancelled) {
+        return slots.stream().allMatch(slot -> dispatch.keyspace().locks().pass(slot, isCancelled));
     }
 
     /// Asks the sentinels to commit the transfer. Returns only when it is certain which shard owns the slots,

@@ -62,10 +62,10 @@ public record LocalData(
 
     /// Like [#awaitWrites()].
     ///
-    /// @param givesUp asked repeatedly while a slow command runs
-    /// @return false if the caller has given up
-    boolean awaitWrites(BooleanSupplier givesUp) {
-        if (!keyspace().locks().passAll(givesUp)) {
+    /// @param isCancelled asked repeatedly while a slow command runs
+    /// @return false if the wait was cancelled
+    boolean awaitWrites(BooleanSupplier isCancelled) {
+        if (!keyspace().locks().passAll(isCancelled)) {
             return false;
         }
         dispatch.awaitEvictions();

@@ -447,17 +447,17 @@ public final class ShardMember implements AutoCloseable {
 
     /// Pauses writes until this node is not the leader any more, or until [#resumeWrites()].
     ///
-    /// @return false if the caller has given up waiting for a slow command
-    boolean pauseWritesForFailover(BooleanSupplier givesUp) {
-        return holdForHandOver(FAILOVER_MS_MAX, givesUp);
+    /// @return false if the wait for a slow command was cancelled
+    boolean pauseWritesForFailover(BooleanSupplier isCancelled) {
+        return holdForHandOver(FAILOVER_MS_MAX, isCancelled);
     }
 
     /// Pauses writes for a hand-over. In strict mode, it also pauses reads, and waits until replicas have confirmed all
     /// held replies. Otherwise clients whose replies are still held when this node steps down would get no reply.
-    private boolean holdForHandOver(long milliseconds, BooleanSupplier givesUp) {
+    private boolean holdForHandOver(long milliseconds, BooleanSupplier isCancelled) {
         boolean isStrict = gate.config().isStrict();
         leaderlessPause.pauseWrites(milliseconds, isStrict);
-        if (!data.awaitWrites(givesUp)) {
+        if (!data.awaitWrites(isCancelled)) {
             return false;
         }
         feeds.quorum().askForAcknowledgements(data.time().nowNs());

@@ -131,10 +131,10 @@ public final class SlotLocks {
 
     /// Like [#passAll()].
     ///
-    /// @return false if the caller has given up: see [#pass(int, BooleanSupplier)]
-    public boolean passAll(BooleanSupplier givesUp) {
+    /// @return false if the wait was cancelled: see [#pass(int, BooleanSupplier)]
+    public boolean passAll(BooleanSupplier isCancelled) {
         for (int slot = 0; slot < words.length; slot++) {
-            if (!pass(slot, givesUp)) {
+            if (!pass(slot, isCancelled)) {
                 return false;
             }
         }
@@ -143,11 +143,11 @@ public final class SlotLocks {
 
     /// Waits until the present holder of a lock has released it.
     ///
-    /// @param givesUp asked repeatedly, but only while the lock is [held for long][#isHeldForLong(int)]
-    /// @return false if the caller has given up
-    public boolean pass(int slot, BooleanSupplier givesUp) {
+    /// @param isCancelled asked repeatedly, but only while the lock is [held for long][#isHeldForLong(int)]
+    /// @return false if the wait was cancelled
+    public boolean pass(int slot, BooleanSupplier isCancelled) {
         while (!tryLock(slot, PASS_STEP_NS)) {
-            if (isHeldForLong(slot) && givesUp.getAsBoolean()) {
+            if (isHeldForLong(slot) && isCancelled.getAsBoolean()) {
                 return false;
             }
         }
