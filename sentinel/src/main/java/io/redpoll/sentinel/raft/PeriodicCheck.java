@@ -9,6 +9,8 @@ import java.util.logging.Logger;
 interface PeriodicCheck {
     long intervalMs();
 
+    /// Checks the member once, and repairs it if needed.
+    ///
     /// @throws IOException if the member cannot be checked or repaired yet. The next check tries again
     void check() throws IOException, InterruptedException;
 
