@@ -15,7 +15,7 @@ enum MigrationStep {
     /// The target has the first copy of all keys, but its replica may not.
     COPIED(Party.TARGET, "SlotReceiver$Receiving", "confirm", 1),
     /// The source is about to hold back commands.
-    FREEZING(Party.SOURCE, "SlotMigrations", "freeze", 1),
+    FREEZING(Party.SOURCE, "SlotMigrations", "tryFreeze", 1),
     /// Commands are held back. The target has the last changes, but its replica may not.
     FROZEN(Party.TARGET, "SlotReceiver$Receiving", "confirm", 2),
     /// The target has confirmed all keys, and the source is about to ask the sentinels for the change of owner.
