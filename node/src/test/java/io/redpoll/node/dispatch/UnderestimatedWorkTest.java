@@ -126,10 +126,12 @@ class UnderestimatedWorkTest {
         Await.until("the script waits", locks::isWanted);
         var client = loop.client(dispatch);
 
-        assertEquals("", assertTimeoutPreemptively(Duration.ofSeconds(30), () -> client.ask("MGET a b")));
-
-        locks.unlock(slot);
-        script.join();
+        try {
+            assertEquals("", assertTimeoutPreemptively(Duration.ofSeconds(30), () -> client.ask("MGET a b")));
+        } finally {
+            locks.unlock(slot);
+            script.join();
+        }
     }
 
     @Test
