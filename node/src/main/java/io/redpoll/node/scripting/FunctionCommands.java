@@ -354,7 +354,7 @@ public final class FunctionCommands implements Family {
         long[] heapBytes = {0};
         long beganNs = System.nanoTime();
         parser.read(call.at(2), textBytesMax(call), text -> {
-            if (!call.mustRun() && !call.isFromServer() && System.nanoTime() - beganNs > RESTORE_NS_MAX) {
+            if (!call.isFromServer() && System.nanoTime() - beganNs > RESTORE_NS_MAX) {
                 throw LibraryLoader.timeout();
             }
             var library = load(call, text);

@@ -11,11 +11,11 @@ import javax.net.ssl.SSLHandshakeException;
 /// and no declared length.
 final class HelloCheck {
     /// The JDK makes a new key for each HelloRetryRequest, although only one is allowed.
-    static final int HELLOS_MAX = 2;
+    private static final int HELLOS_MAX = 2;
 
     /// The limit for the bytes of a ClientHello times those of its cipher suites. The JDK compares each suite with each
     /// group of the client, including duplicates.
-    static final int CLIENT_HELLO_WORK_MAX = 1 << 22;
+    private static final int CLIENT_HELLO_WORK_MAX = 1 << 22;
 
     private static final int CLIENT_HELLO = 1;
     private static final int SERVER_HELLO = 2;
