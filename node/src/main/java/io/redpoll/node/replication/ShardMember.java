@@ -63,7 +63,7 @@ import org.jspecify.annotations.Nullable;
 /// All changes of the role are made here, one at a time, under this object's monitor. They are caused by the sentinels'
 /// calls ([ShardService]), a new cluster map, REPLICAOF, or the start of the node. [ShardRole] decides, and
 /// [RoleEffects] carries out the decision. A change may wait for the disk and for a follower's thread, so event loops
-/// only read the state, which needs no lock.
+/// only read the state, which needs no lock. The class is long because all these changes share that monitor.
 public final class ShardMember implements AutoCloseable {
     static final String HAS_KEYS = "CLUSTER RESET can't be called with master nodes containing keys";
 
