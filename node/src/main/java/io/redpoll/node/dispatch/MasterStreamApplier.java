@@ -80,8 +80,8 @@ public final class MasterStreamApplier implements AutoCloseable {
     ///
     /// @param givenUp checked while commands are held back; true ends the wait
     /// @return the number of bytes consumed by the commands that ran
-    /// @throws IllegalStateException if the bytes are not commands, select a database that does not exist, or
-    ///     make a command or a transaction too large for the heap
+    /// @throws IllegalStateException if the bytes are not commands, select a database that does not exist, delete
+    ///     slots, or make a command or a transaction too large for the heap
     public long run(long address, long length, BooleanSupplier givenUp) throws InterruptedException {
         if (!CommandMemory.heapHasRoomFor(reader.knownArguments())) {
             throw new IllegalStateException("it sent a command with too many arguments for the heap");
@@ -129,10 +129,14 @@ public final class MasterStreamApplier implements AutoCloseable {
         }
     }
 
-    /// Refuses commands that no master sends. They could change the protocol, or make replies of any size.
+    /// Refuses commands that no master sends. They could change the protocol, or make replies of any size. Also refuses
+    /// the deletion of slots, because its record here would need the names of all their keys.
     private void requireReplicated() {
         for (int i = 0; i < requests.count(); i++) {
             var command = dispatcher.commandOf(session, requests, i);
+            if (command.name.equals("cluster|flushslot") || name(i).is("TRIMSLOTS")) {
+                throw new IllegalStateException("it has deleted whole slots, so a full resynchronization follows");
+            }
             boolean isUnknown = command == Command.UNKNOWN || command.hasSubcommands(); // it fails, and is skipped
             if (!command.isJournalled()
                     && !command.has(Flag.MAY_REPLICATE)
@@ -205,7 +209,9 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     private void failed(int request, String error) {
-        failed.accept(name(request).begin(NAME_BYTES_MAX), error);
+        if (!name(request).is("CLUSTER")) { // SYNCSLOTS only reports the state of a slot migration
+            failed.accept(name(request).begin(NAME_BYTES_MAX), error);
+        }
     }
 
     private Slice name(int request) {

@@ -147,6 +147,17 @@ class RedisStreamTest {
         assertEquals("$1", ours.ask("GET key"));
     }
 
+    /// Redis 8.6.3 sends the first command after a slot migration, and Valkey 9.1 passes on the second.
+    @ParameterizedTest
+    @ValueSource(strings = {"TRIMSLOTS RANGES 1 12000 13000", "CLUSTER FLUSHSLOT 12539"})
+    void deletionOfSlotsCausesAFullResynchronization(String deletion) throws IOException {
+        var link = master.nextLink().sendEmptyFile();
+        link.send(command("INCR key"));
+        awaitReply("$1", "GET key");
+        link.send(command(deletion));
+        assertEquals("?", master.nextLink().id());
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"*x\r\n", "HELLO 3\r\n"})
     void replicationStartsAgainAfterNonsense(String nonsense) throws IOException {
