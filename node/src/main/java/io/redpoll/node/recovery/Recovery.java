@@ -507,10 +507,20 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return false if there is no such file, or it is not complete yet: nothing was done then
     boolean reloadLocked() throws IOException {
-        var writing = writer;
-        if (writing == null || !writing.isComplete()) {
-            return false;
+        deferSettings();
+        try {
+            var writing = writer;
+            if (writing == null || !writing.isComplete()) {
+                return false;
+            }
+            reloadLocked(writing);
+            return true;
+        } finally {
+            applySettings();
         }
+    }
+
+    private void reloadLocked(AofWriter writing) throws IOException {
         requireRoom(writing);
         stopIfItFails(() -> {
             writing.close();
@@ -527,7 +537,6 @@ public final class Recovery implements AutoCloseable {
             fresh.close();
             writer = AofWriter.start(journal, config, disk, dispatch.clock(), loaded, this::stopWriting);
         });
-        return true;
     }
 
     /// The thread that writes the file; null if `appendonly` is off and no rewrite is in progress.

@@ -1,5 +1,6 @@
 package io.redpoll.node.recovery;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -40,6 +41,7 @@ class RewriterTest {
 
     private long nowMs = 1_800_000_000_000L;
     private long elapsedNs;
+    private Runnable beforeNewKeyspace = () -> {};
     private final List<IOException> fatalErrors = new CopyOnWriteArrayList<>();
     private final MemoryDisk disk = new MemoryDisk();
     private final Slab slab = new Slab(1L << 34);
@@ -63,6 +65,7 @@ class RewriterTest {
     }
 
     private Keyspace newKeyspace() {
+        beforeNewKeyspace.run();
         return new Keyspace(new KeyspaceConfig(), slab, () -> nowMs);
     }
 
@@ -124,6 +127,25 @@ class RewriterTest {
         }
         try (var restarted = recovery()) {
             assertEquals(cut, Objects.requireNonNull(restarted.start(_ -> {})).end());
+        }
+    }
+
+    @Test
+    void fileThatIsSwitchedOffDuringAReloadStaysOff() throws Exception {
+        try (var recovery = recovery()) {
+            recovery.start(_ -> {});
+            write();
+            beforeNewKeyspace = () -> assertDoesNotThrow(
+                    () -> recovery.configure(JournalConfigs.in("/data").build()));
+
+            keyspace.locks().lockAll();
+            try {
+                assertTrue(recovery.reloadLocked());
+            } finally {
+                keyspace.locks().unlockAll();
+            }
+
+            assertFalse(recovery.isAppendOnly());
         }
     }
 
