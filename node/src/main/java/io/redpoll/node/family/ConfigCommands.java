@@ -87,6 +87,9 @@ public final class ConfigCommands implements Family {
             if (Config.isSecret(call.at(i).toString())) {
                 call.secret(i + 1);
             }
+            if (call.at(i).is("APPENDONLY")) {
+                call.expect(Long.MAX_VALUE); // it waits for the disk
+            }
             assignments.add(new Assignment(call.at(i).toString(), call.at(i + 1).toString()));
         }
         try {

@@ -15,7 +15,9 @@ import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.family.BlockingListCommands;
+import io.redpoll.node.family.ConfigCommands;
 import io.redpoll.node.family.ListCommands;
 import io.redpoll.node.family.ScanCommands;
 import io.redpoll.node.family.SortCommands;
@@ -93,6 +95,7 @@ class UnderestimatedWorkTest {
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
                 new TransactionCommands(),
+                new ConfigCommands(NodeDirectives.defaults(), () -> {}),
                 new Slow()));
     }
 
@@ -111,6 +114,15 @@ class UnderestimatedWorkTest {
 
         assertTrue(wasKnown.getLast());
         assertFalse(dispatch.longCommands().any());
+    }
+
+    @Test
+    void loopDoesNotWaitUntilTheAppendOnlyFileIsSwitchedOn() {
+        var client = loop.client(dispatch);
+        client.allowWorkers();
+
+        assertEquals("", client.ask("CONFIG SET appendonly yes"));
+        assertEquals("+OK", client.awaitReply());
     }
 
     @Test
