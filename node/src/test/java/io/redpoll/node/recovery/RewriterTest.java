@@ -86,6 +86,12 @@ class RewriterTest {
                 () -> elapsedNs);
     }
 
+    private void reload(Recovery recovery, SnapshotStarter snapshots) throws IOException {
+        try (var rewriter = rewriter(recovery)) {
+            new Reload(dispatch, recovery, rewriter, snapshots, config()::directory).throughAppendOnlyFile();
+        }
+    }
+
     @AfterEach
     void close() {
         journal.close();
@@ -138,14 +144,29 @@ class RewriterTest {
             beforeNewKeyspace = () -> assertDoesNotThrow(
                     () -> recovery.configure(JournalConfigs.in("/data").build()));
 
-            keyspace.locks().lockAll();
-            try {
-                assertTrue(recovery.reloadLocked());
-            } finally {
-                keyspace.locks().unlockAll();
-            }
+            reload(recovery, new SnapshotStarter(keyspace, journal.file()));
 
             assertFalse(recovery.isAppendOnly());
+        }
+    }
+
+    @Test
+    void promotionWaitsForAReload() throws Exception {
+        var snapshots = new SnapshotStarter(keyspace, journal.file());
+        var promotion = Thread.ofPlatform().unstarted(() -> snapshots.exclusively(() -> journal.begin(2, "sentinel")));
+        try (var recovery = recovery()) {
+            recovery.start(_ -> {});
+            write();
+            beforeNewKeyspace = () -> {
+                promotion.start();
+                Await.until("it waits or has ended", () -> promotion.getState() != Thread.State.RUNNABLE);
+            };
+
+            reload(recovery, snapshots);
+            promotion.join();
+
+            assertEquals(List.of(), fatalErrors);
+            assertEquals(2, journal.epochs().epoch());
         }
     }
 
