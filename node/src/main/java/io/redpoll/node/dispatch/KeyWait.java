@@ -401,6 +401,11 @@ final class KeyWait implements Waiting {
     }
 
     @Override
+    public boolean needsOpenInput() {
+        return true;
+    }
+
+    @Override
     public synchronized void cancel() {
         if (request != null) {
             over();

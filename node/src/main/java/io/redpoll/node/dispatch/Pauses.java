@@ -75,6 +75,11 @@ public final class Pauses {
             public void cancel() {
                 forget(session);
             }
+
+            @Override
+            public boolean needsOpenInput() {
+                return slot == Frame.NO_SLOT && !state.is(ServingState.DISK_BEHIND);
+            }
         });
         if (!state.is(ALL)) {
             wakeAll();

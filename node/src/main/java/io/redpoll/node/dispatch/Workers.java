@@ -273,6 +273,7 @@ final class Workers implements AutoCloseable {
             isBlocked = !isCancelled;
             if (isBlocked) {
                 session.awaitNext(wait);
+                session.connection().resume(); // which closes it if its input has ended
                 var error = interruption;
                 if (error != null) {
                     wait.unblock(error);

@@ -155,6 +155,11 @@ public final class ReplicaWaits {
         }
 
         @Override
+        public boolean needsOpenInput() {
+            return true;
+        }
+
+        @Override
         public void cancel() {
             ended.set(true);
             waits.remove(this);

@@ -53,6 +53,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// How long the requests of one client are run before the event loop serves its other clients.
     private static final long TURN_NS = TimeUnit.MICROSECONDS.toNanos(250);
 
+    /// How long a client that has closed its half of the connection may wait for a command, or leave replies unread.
+    /// It has probably left then: only a reply can tell.
+    private static final long HALF_CLOSED_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+
     private static final int NAME_BYTES_LOGGED_MAX = 100;
 
     private static final String PROTECTED =
@@ -88,6 +92,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Whether the rest of its requests waits until the event loop has served its other clients.
     private boolean hasYielded;
+
+    /// Whether the turn that began at `turnBeganNs` continues with the next bytes. With TLS, one socket read can
+    /// deliver thousands of records.
+    private boolean isTurnOpen;
+
+    private long turnBeganNs;
+
+    /// Whether the client has closed its half of the connection. Its last requests still run.
+    private volatile boolean isInputClosed;
 
     /// Whether the connection closes when its session stops waiting: see [#closeAfterCommand()].
     private boolean closesAfterCommand;
@@ -201,6 +214,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private boolean isIdle() {
+        if (isInputClosed && time.nowNs() - session.lastActiveNs() > HALF_CLOSED_NS_MAX) {
+            return true;
+        }
         long seconds = limits.idleSeconds();
         return seconds > 0
                 && !session.isSubscriber()
@@ -239,6 +255,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         runPending();
+        isTurnOpen = !isPlain;
         if (input.get() != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
             sessions.budget().buffersGrew(session, readBytes);
             if (isCloseRequested) {
@@ -249,6 +266,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (isPlain && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
             reads.adapt(readBytes, reader.incompleteArgumentBytes());
         }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        isTurnOpen = false;
     }
 
     /// The size of a transaction's queued commands, which count like requests that have not run yet.
@@ -301,8 +323,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void runAll(ByteBuf buffer, Requests requests) {
-        long beganNs = time.nowNs();
-        session.active(beganNs);
+        long nowNs = time.nowNs();
+        session.active(nowNs);
+        if (!isTurnOpen) {
+            turnBeganNs = nowNs;
+        } else if (nowNs - turnBeganNs > TURN_NS && !hasYielded) {
+            yieldTurn();
+        }
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
             long from = buffer.memoryAddress() + buffer.readerIndex();
             long end = buffer.memoryAddress() + buffer.writerIndex();
@@ -337,13 +364,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             if (session.reply().size() > output.replyBytesMax()) {
                 flush();
                 if (!replies.takesMore()) {
-                    resumeLater();
+                    yieldTurn();
                     break;
                 }
             }
-            if (buffer.isReadable() && time.nowNs() - beganNs > TURN_NS) {
-                hasYielded = true;
-                resumeLater();
+            if (buffer.isReadable() && time.nowNs() - turnBeganNs > TURN_NS) {
+                yieldTurn();
             }
         }
         if (session.isWaiting() || !mayRunRequests()) {
@@ -392,7 +418,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Continues after the event loop has served its other clients. The task needs a delay, because it would otherwise
     /// run before they are served.
-    private void resumeLater() {
+    private void yieldTurn() {
+        hasYielded = true;
         channel.eventLoop().schedule(resumeNow, 1, TimeUnit.NANOSECONDS);
     }
 
@@ -458,14 +485,22 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponed.add(() -> userEventTriggered(context, event));
             return;
         }
-        if (awaitsTask) {
-            execute(() -> userEventTriggered(context, event));
+        if (!(event instanceof ChannelInputShutdownEvent)) {
             return;
         }
-        flushDeferred();
-        if (event instanceof ChannelInputShutdownEvent) {
+        isInputClosed = true;
+        channel.config().setAutoRead(false);
+        if (needsOpenInput()) {
+            flushDeferred();
             SocketBuffers.close(channel);
+        } else {
+            resume();
         }
+    }
+
+    private boolean needsOpenInput() {
+        var waiting = session.waiting();
+        return session.isReplica() || successor != null || (waiting != null && waiting.needsOpenInput());
     }
 
     private void flush() {
@@ -667,14 +702,23 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         session.active(time.nowNs()); // a command may have waited for longer than `timeout`
         hasYielded = false;
+        isTurnOpen = false;
         if (!closesAfterCommand) {
             runPending();
         } else if (!session.isWaiting()) {
             session.closing();
         }
         flushOrDefer();
-        if (!session.isWaiting() && mayRunRequests()) {
-            channel.config().setAutoRead(true);
+        boolean needsInput = !session.isWaiting() && mayRunRequests();
+        if (!isInputClosed) {
+            if (needsInput) {
+                channel.config().setAutoRead(true);
+            }
+        } else if (needsOpenInput()) {
+            SocketBuffers.close(channel);
+        } else if (needsInput && postponed == null && !session.isClosing()) {
+            session.closing();
+            flush();
         }
     }
 

@@ -7,10 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.SslHandler;
 import io.redpoll.node.command.ReplyGate;
 import io.redpoll.node.command.Runner;
 import io.redpoll.node.command.Session;
@@ -18,9 +21,11 @@ import io.redpoll.node.command.Sessions;
 import io.redpoll.node.command.User;
 import io.redpoll.proto.resp.Requests;
 import java.nio.charset.StandardCharsets;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 /// Cases that depend on the order of events in one event loop, which a test cannot control with real connections.
@@ -28,6 +33,7 @@ class ClientConnectionTest {
     private static final long IDLE_SECONDS = 60;
 
     private long elapsedNs;
+    private long commandNs;
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
     private final Sessions sessions = new Sessions();
     private final List<Session> ran = new ArrayList<>();
@@ -42,6 +48,7 @@ class ClientConnectionTest {
                 throw new IllegalStateException("a fault in Redpoll");
             }
             ran.add(session);
+            elapsedNs += commandNs;
             if (closesInCommand) {
                 session.connection().close();
             }
@@ -74,8 +81,8 @@ class ClientConnectionTest {
         }
     }
 
-    private EmbeddedChannel connect(ServerLimits limits) {
-        var channel = new EmbeddedChannel();
+    private EmbeddedChannel connect(ServerLimits limits, ChannelHandler... before) {
+        var channel = new EmbeddedChannel(before);
         channel.config().setAllocator(allocator);
         channel.pipeline()
                 .addLast(new ClientConnection(
@@ -103,6 +110,39 @@ class ClientConnectionTest {
         channel.pipeline().fireChannelRead(request());
 
         assertEquals(1, ran.size());
+    }
+
+    @Test
+    void recordsOfOneReadShareATurn() throws NoSuchAlgorithmException {
+        var engine = SSLContext.getDefault().createSSLEngine();
+        engine.setUseClientMode(false);
+        var channel = connect(ServerLimits.DEFAULT, new SslHandler(engine));
+        var decrypted = channel.pipeline().context(SslHandler.class);
+        commandNs = TimeUnit.MILLISECONDS.toNanos(1);
+
+        decrypted.fireChannelRead(request()).fireChannelRead(request());
+
+        assertEquals(1, ran.size());
+        channel.advanceTimeBy(1, TimeUnit.MILLISECONDS);
+        channel.runPendingTasks();
+        assertEquals(2, ran.size());
+    }
+
+    @Test
+    void halfClosedClientWaitsOnlyForSomeSeconds() {
+        var channel = connect(ServerLimits.DEFAULT);
+        var connection = channel.pipeline().get(ClientConnection.class);
+        channel.writeInbound(request());
+        ran.getFirst().await(() -> {});
+
+        channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+        channel.runPendingTasks();
+        connection.care();
+        assertTrue(channel.isOpen());
+
+        elapsedNs += TimeUnit.SECONDS.toNanos(6);
+        connection.care();
+        assertFalse(channel.isOpen());
     }
 
     @Test
