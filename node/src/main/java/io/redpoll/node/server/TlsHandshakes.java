@@ -6,6 +6,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
@@ -219,11 +220,12 @@ final class TlsHandshakes {
                 } else if (context.channel().remoteAddress() instanceof InetSocketAddress peer) {
                     failures.log(peer.getAddress(), handshake.cause());
                 }
-            } else if (event instanceof SslCloseCompletionEvent) {
+            } else if (!(event instanceof SslCloseCompletionEvent)) {
                 context.fireUserEventTriggered(event);
-                context.channel().close();
+            } else if (context.pipeline().get(ClientConnection.class) != null) {
+                context.fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
             } else {
-                context.fireUserEventTriggered(event);
+                close(context, context.newPromise()); // gRPC's handler would wait for its calls
             }
         }
 
@@ -243,7 +245,7 @@ final class TlsHandshakes {
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
             LOG.log(Level.FINE, "Closing a TLS connection", cause);
-            context.channel().close();
+            close(context, context.newPromise());
         }
 
         /// Sends the TLS close_notify alert if the socket accepts it immediately, but never waits for a client that

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSslSessionContext;
-import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.redpoll.node.config.ConfigException;
@@ -171,10 +170,9 @@ public final class TlsContext implements AutoCloseable {
             }
             var handler = context.ssl() instanceof JdkSslContext jdk
                     ? new JdkSslHandler(jdk.newEngine(allocator))
-                    : context.ssl().newHandler(allocator);
+                    : keepingLittle(context.ssl().newHandler(allocator));
             handler.setHandshakeTimeoutMillis(HANDSHAKE_MS_MAX);
             handler.setWrapDataSize(ENCRYPTED_TOGETHER_BYTES);
-            keepLittle(handler);
             var parameters = handler.engine().getSSLParameters();
             parameters.setUseCipherSuitesOrder(context.config().prefersOwnCiphers());
             handler.engine().setSSLParameters(parameters);
@@ -241,16 +239,18 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    /// Makes the handler copy incomplete records. Otherwise each client that has sent half a record would keep the
-    /// event loop's read buffer of 64 KiB.
-    ///
-    /// No copy is needed with BoringSSL after the handshake, because it then consumes incomplete records itself;
-    /// the JDK never does.
-    private static void keepLittle(SslHandler handler) {
-        boolean takesHalfRecords = handler.engine() instanceof ReferenceCountedOpenSslEngine;
+    /// Makes a handler with BoringSSL copy the incomplete records of the handshake. Otherwise each client that has sent
+    /// half a record would keep the event loop's read buffer of 64 KiB. Later, the engine consumes all bytes until
+    /// it is closed. The handler then drops them.
+    private static SslHandler keepingLittle(SslHandler handler) {
+        var engine = handler.engine();
         var handshake = handler.handshakeFuture();
         handler.setCumulator((allocator, kept, received) -> {
-            if (kept.isReadable() || (takesHalfRecords && handshake.isDone())) {
+            if (engine.isInboundDone()) {
+                received.release();
+                return kept;
+            }
+            if (kept.isReadable() || handshake.isDone()) {
                 return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, kept, received);
             }
             kept.release();
@@ -258,6 +258,7 @@ public final class TlsContext implements AutoCloseable {
             received.release();
             return copy;
         });
+        return handler;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.redpoll.node.server;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -26,6 +27,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
@@ -213,6 +216,41 @@ class TlsStrangersTest {
                 }
             });
         }
+    }
+
+    /// A closed engine consumes nothing, and gRPC's handler delays the close of a connection with a call.
+    @Test
+    void bytesAfterCloseNotifyEndAPeersConnection() throws IOException {
+        try (var server = new TlsServer(directory, "--tls-ciphersuites", "TLS_AES_256_GCM_SHA384");
+                var plain = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                var encrypted =
+                        server.client().getSocketFactory().createSocket(plain, "localhost", server.port(), false)) {
+            assertEquals("+OK", new RespClient(encrypted).ask("UPGRADE"));
+            encrypted.getOutputStream().write(startOfAWatchCall());
+            encrypted.shutdownOutput();
+            var record = Arrays.copyOf(new byte[] {23, 3, 3, 0x40, 0}, 5 + 0x4000);
+
+            assertThrows(IOException.class, () -> {
+                for (int i = 0; i < 4096; i++) {
+                    plain.getOutputStream().write(record);
+                }
+            });
+        }
+    }
+
+    /// The preface of HTTP/2, empty settings, and the headers of a call (RFC 9113; RFC 7541, section 6.2.2).
+    private static byte[] startOfAWatchCall() {
+        var headers = Stream.of(
+                        ":method POST",
+                        ":scheme http",
+                        ":path /redpoll.shard.Shard/Watch",
+                        "content-type application/grpc",
+                        "te trailers")
+                .map(header -> header.split(" "))
+                .map(words -> "\0" + (char) words[0].length() + words[0] + (char) words[1].length() + words[1])
+                .collect(Collectors.joining());
+        var start = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0";
+        return (start + "\0\0" + (char) headers.length() + "\1\4\0\0\0\1" + headers).getBytes(ISO_8859_1);
     }
 
     /// The client completes the handshake and then gets the same DENIED error as without TLS.

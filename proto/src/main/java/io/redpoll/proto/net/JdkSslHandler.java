@@ -17,6 +17,9 @@ public final class JdkSslHandler extends SslHandler {
     /// as long as the connection that got the first ticket, so they would add up without limit.
     public static final int NO_RESUMPTION_PORT = -1;
 
+    /// The largest record that TLS allows (RFC 5246, section 6.2.3). Netty would wait for one of up to 64 KiB.
+    private static final int RECORD_BYTES_MAX = PlainHandshakeCheck.HEADER_BYTES + (16 << 10) + (2 << 10);
+
     private final DataWatch watch = new DataWatch();
     private final PostHandshakeLimit limit;
 
@@ -45,6 +48,23 @@ public final class JdkSslHandler extends SslHandler {
         super.write(context, message, promise);
     }
 
+    /// Keeps at most one incomplete record, in a buffer of its size. Netty would keep a buffer as large as the reads,
+    /// and all bytes that follow `close_notify`.
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
+        super.channelRead(context, message);
+        var rest = internalBuffer();
+        int bytes = rest.readableBytes();
+        if (bytes == 0) {
+            return;
+        }
+        if (bytes > RECORD_BYTES_MAX || engine().isInboundDone()) {
+            closeSocket(context);
+        } else if (rest.capacity() > bytes) {
+            super.channelRead(context, context.alloc().buffer(bytes).writeBytes(rest));
+        }
+    }
+
     /// With the JDK's engine, each call decodes at most one record.
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws SSLException {
@@ -62,9 +82,13 @@ public final class JdkSslHandler extends SslHandler {
             if (engine().getUseClientMode()) {
                 context.fireExceptionCaught(refused); // the caller reports why its connection has failed
             }
-            context.close();
-            HandshakeLimit.dropEngine(context.channel());
+            closeSocket(context);
         }
+    }
+
+    private static void closeSocket(ChannelHandlerContext context) {
+        context.close();
+        HandshakeLimit.dropEngine(context.channel());
     }
 
     /// Static, so that it does not keep the engine alive.
