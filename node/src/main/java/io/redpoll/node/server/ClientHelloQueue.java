@@ -19,6 +19,13 @@ final class ClientHelloQueue {
 
     private static final long TURN_NS_MAX = TimeUnit.MILLISECONDS.toNanos(20);
 
+    /// The type of a record with a ServerHello, the offset of its random bytes, and how these begin in a
+    /// HelloRetryRequest (RFC 8446, section 4.1.3).
+    private static final byte HANDSHAKE = 22;
+
+    private static final int RANDOM_OFFSET = 11;
+    private static final long RETRY_RANDOM_START = 0xCF21AD74E59A6111L;
+
     private final EventLoop loop;
     private final Queue<Gate> waiting = new ArrayDeque<>();
     private boolean isScheduled;
@@ -49,6 +56,14 @@ final class ClientHelloQueue {
             waiting.remove().pass();
         } while (!waiting.isEmpty() && System.nanoTime() - beganNs < turnNs);
         schedule();
+    }
+
+    /// A HelloRetryRequest does not count, because a second ClientHello follows it.
+    private static boolean isServerHello(ByteBuf record) {
+        int start = record.readerIndex();
+        return record.readableBytes() >= RANDOM_OFFSET + Long.BYTES
+                && record.getByte(start) == HANDSHAKE
+                && record.getLong(start + RANDOM_OFFSET) != RETRY_RANDOM_START;
     }
 
     /// Holds back what a connection receives until the server has answered. No requests can come before that.
@@ -85,7 +100,7 @@ final class ClientHelloQueue {
 
         @Override
         public void write(ChannelHandlerContext to, Object message, ChannelPromise promise) {
-            hasAnswered |= message instanceof ByteBuf bytes && bytes.isReadable();
+            hasAnswered |= message instanceof ByteBuf record && isServerHello(record);
             to.write(message, promise);
         }
 
