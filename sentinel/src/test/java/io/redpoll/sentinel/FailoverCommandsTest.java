@@ -47,6 +47,25 @@ class FailoverCommandsTest {
         }
     }
 
+    /// The last sentinel of three cannot commit anything, like one that misses the Raft log.
+    @Test
+    void sentinelWithoutItsGroupNamesTheMasterThatTheNodesReport() throws Exception {
+        int master = all.node("");
+        int replica = all.replicaOf(master, "");
+        var sentinels = all.sentinels(3, monitoring(master, 2) + " --sentinel down-after-milliseconds mymaster 1000");
+        all.awaitOneGroup();
+        all.awaitEach("SENTINEL REPLICAS mymaster", "master-link-status, $ok");
+        all.stop(sentinels.subList(1, 3));
+
+        assertEquals("+OK", ask(replica, "REPLICAOF NO ONE"));
+        assertEquals("+OK", ask(master, "REPLICAOF 127.0.0.1 " + replica));
+
+        all.awaitMaster(replica);
+        all.awaitEach("SENTINEL MASTERS", "$port, $" + replica);
+        all.stopNode(master);
+        all.awaitEach("SENTINEL REPLICAS mymaster", "s_down,slave");
+    }
+
     @Test
     void quorumCheckNamesTheLoginThatANodeRefuses() throws Exception {
         var advice = "sentinel auth-user and auth-pass for mymaster";

@@ -47,6 +47,7 @@ public final class SentinelCommands implements Family {
     private final LocalSettings local;
     private final AnnouncedHosts hosts;
     private final MonitoredNames names;
+    private final ReportedRoles roles;
 
     SentinelCommands(ControlPlane plane, SentinelConfig config, AnnouncedHosts hosts) {
         this.local = config.local();
@@ -59,6 +60,7 @@ public final class SentinelCommands implements Family {
         this.hosts = hosts;
         this.plane = plane;
         this.instances = new InstanceDescriptions(plane);
+        this.roles = new ReportedRoles(plane);
     }
 
     @Override
@@ -80,7 +82,8 @@ public final class SentinelCommands implements Family {
     void masters(Call call) {
         var shards = state().shards();
         call.reply().array(shards.size());
-        shards.forEach(shard -> instances.master(shard).announced(hosts).reply(call.reply()));
+        shards.forEach(
+                shard -> instances.master(roles.correct(shard)).announced(hosts).reply(call.reply()));
     }
 
     final Command primaries = runs("sentinel|primaries", ADMIN)
@@ -95,7 +98,7 @@ public final class SentinelCommands implements Family {
 
     /// Replies with a map.
     void master(Call call) {
-        instances.master(shard(call)).announced(hosts).reply(call.reply());
+        instances.master(roles.correct(shard(call))).announced(hosts).reply(call.reply());
     }
 
     final Command primary = runs("sentinel|primary primary-name", ADMIN)
@@ -110,8 +113,7 @@ public final class SentinelCommands implements Family {
 
     /// Replies with an array of maps.
     void replicas(Call call) {
-        var shard = shard(call);
-        var replicas = instances.replicas(shard);
+        var replicas = instances.replicas(roles.correct(shard(call)));
         call.reply().array(replicas.size());
         replicas.forEach(fields -> fields.announced(hosts).reply(call.reply()));
     }
@@ -149,7 +151,7 @@ public final class SentinelCommands implements Family {
             call.reply().nilArray();
             return;
         }
-        var node = shard.get().master();
+        var node = roles.correct(shard.get()).master();
         call.reply().array(2);
         call.reply().bulk(hosts.of(node.getHost()));
         call.reply().bulk(Integer.toString(node.getPort()));
