@@ -80,7 +80,7 @@ public final class OffloadedSession {
     ///
     /// @param request the request in RESP; the caller keeps ownership
     /// @throws CommandException if the heap has no room for this many arguments; the command has not run then
-    Reply run(Client client, CommandOrigin origin, ByteBuf request, int arguments) {
+    Reply run(Client client, @Nullable CommandOrigin origin, ByteBuf request, int arguments) {
         if (!requests.tryClearFor(1, arguments)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }

@@ -258,5 +258,14 @@ public final class DumpCommands implements Family {
             .since("3.0.0", "O(N) where N is the size of the value")
             .access(KeyAccess.REPLACES)
             .also(Category.DANGEROUS)
-            .by(this::restore);
+            .by(this::restoreAsking);
+
+    /// Does nothing if the connection was closed while the command waited for a worker thread. After a failed MIGRATE,
+    /// the source relies on that: it may have deleted or changed the key since.
+    void restoreAsking(Call call) {
+        if (call.session().isOffloaded() && call.session().ofClient().isClosing()) {
+            throw CommandException.error("The connection is closed");
+        }
+        restore(call);
+    }
 }

@@ -752,9 +752,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void close() {
         isCloseRequested = true;
+        boolean isBetweenCommands = channel.eventLoop().inEventLoop() && !running;
+        if (isBetweenCommands) {
+            session.closing(); // before the client can see the end
+        }
         SocketBuffers.close(channel);
-        if (channel.eventLoop().inEventLoop() && !running) {
-            session.closing();
+        if (isBetweenCommands) {
             // At once, because the loop may serve thousands of other clients before it releases this one.
             input.release();
             replies.close();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.Unpooled;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
@@ -16,6 +17,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.NodeDirectives;
+import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.ConfigCommands;
 import io.redpoll.node.family.ListCommands;
@@ -29,6 +31,7 @@ import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.recovery.DumpCommands;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
@@ -53,6 +56,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Event loops do not wait for the locks of a transaction, a replicated record or a snapshot that turns out to be
@@ -95,6 +99,7 @@ class UnderestimatedWorkTest {
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
                 new TransactionCommands(),
+                new DumpCommands(() -> RdbVersion.AUTO),
                 new ConfigCommands(NodeDirectives.defaults(), () -> {}),
                 new Slow()));
     }
@@ -123,6 +128,26 @@ class UnderestimatedWorkTest {
 
         assertEquals("", client.ask("CONFIG SET appendonly yes"));
         assertEquals("+OK", client.awaitReply());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, :1", "true, :0"})
+    void keyOfAMigrationIsNotRestoredAfterItsConnectionIsClosed(boolean isClosed, String length) {
+        var source = loop.client(dispatch);
+        var payload = "\0\1v\11\0" + "\0".repeat(8);
+        var request = Unpooled.directBuffer();
+        request.writeCharSequence(
+                "*4\r\n$14\r\nRESTORE-ASKING\r\n$1\r\nk\r\n$1\r\n0\r\n$13\r\n" + payload + "\r\n",
+                StandardCharsets.ISO_8859_1);
+        var queued = OffloadedSession.Client.of(source.session);
+        if (isClosed) {
+            source.session.closing();
+        }
+
+        new OffloadedSession(dispatch).run(queued, null, request, 4).release();
+
+        request.release();
+        assertEquals(length, loop.client(dispatch).ask("STRLEN k"));
     }
 
     @Test
