@@ -26,6 +26,7 @@ import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.FileUtils;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 
@@ -222,11 +223,25 @@ final class FollowerAdmission {
         }
         memberLists.add(members.getSerializedSize());
         forgetApplied();
-        var reply = server.installSnapshot(request);
+        var reply = installOrCleanUp(request);
         if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
             chargeCovered(request.getSnapshotChunk().getTermIndex().getIndex());
         }
         return reply;
+    }
+
+    /// After a failure, Ratis leaves its temporary files, and may leave the state machine paused for good.
+    private InstallSnapshotReplyProto installOrCleanUp(InstallSnapshotRequestProto request) throws IOException {
+        try {
+            return server.installSnapshot(request);
+        } catch (IOException failure) {
+            var machine = division().getStateMachine();
+            if (machine.getLifeCycleState() == LifeCycle.State.PAUSED) {
+                machine.event().notifyLogFailed(failure, null);
+            }
+            FileUtils.deleteFully(division().getRaftStorage().getStorageDir().getTmpDir());
+            throw failure;
+        }
     }
 
     /// Ratis frees an entry when it applies it. So it keeps the entries that a snapshot skips, until it stops.
