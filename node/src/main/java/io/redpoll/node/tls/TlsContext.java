@@ -11,6 +11,7 @@ import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.config.TlsConfig.ClientName;
 import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.OutgoingSocket;
+import io.redpoll.proto.process.MeasuredHeap;
 import java.io.IOException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
@@ -64,6 +65,7 @@ public final class TlsContext implements AutoCloseable {
         var before = former;
         Context next;
         try {
+            requireHeap();
             next = read(config);
         } catch (TlsException e) {
             if (before == null || !before.config().equals(config)) {
@@ -79,6 +81,13 @@ public final class TlsContext implements AutoCloseable {
         use(next);
         if (watch == null) {
             watch = Thread.ofVirtual().name("tls-files").start(this::watchFiles);
+        }
+    }
+
+    /// A connection keeps the context that has accepted it, and nobody is charged for that.
+    private void requireHeap() throws TlsException {
+        if (current != null && !MeasuredHeap.hasRoomForClient(0)) {
+            throw new TlsException("The heap is too full. Close the connections that use former TLS settings");
         }
     }
 
