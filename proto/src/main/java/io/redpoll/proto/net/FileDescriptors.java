@@ -3,6 +3,9 @@ package io.redpoll.proto.net;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.UnixChannel;
 import java.lang.management.ManagementFactory;
 
@@ -18,14 +21,16 @@ public final class FileDescriptors {
 
     private FileDescriptors() {}
 
-    /// Closes a new outgoing socket if it has one of the last descriptors, which data files need. The kernel always
-    /// assigns the lowest free one.
+    /// Creates the socket for an outgoing connection.
     ///
-    /// @throws ChannelException if it was closed
-    public static void keepReserve(Channel socket) {
+    /// @throws ChannelException if it would take one of the last descriptors, which data files need. The kernel
+    ///     always assigns the lowest free one
+    public static Channel newSocket() {
+        Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
         if (socket instanceof UnixChannel unix && unix.fd().intValue() >= MAX - Math.min(RESERVED_FOR_FILES, MAX / 8)) {
             socket.unsafe().closeForcibly(); // it has no event loop yet
             throw new ChannelException("Too many open files");
         }
+        return socket;
     }
 }

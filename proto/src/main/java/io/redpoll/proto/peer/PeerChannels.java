@@ -15,9 +15,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.net.HandshakeLimit;
@@ -127,8 +124,7 @@ public final class PeerChannels {
     }
 
     private Channel socket(String host, String request) {
-        Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
-        FileDescriptors.keepReserve(socket);
+        var socket = FileDescriptors.newSocket();
         var encryption = tls.get();
         if (encryption != null) {
             socket.pipeline()

@@ -141,7 +141,8 @@ final class RespProbe implements Probe {
 
         private void connected(ChannelFuture connecting) {
             if (!connecting.isSuccess()) {
-                broke(RpcChannels.isRefused(connecting.cause()));
+                // Without a socket, Netty reports the failure on another thread.
+                bootstrap.config().group().execute(() -> broke(RpcChannels.isRefused(connecting.cause())));
                 return;
             }
             if (connection != this) {

@@ -6,15 +6,13 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.bootstrap.Bootstrap;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
-import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.EventLoops;
+import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerLogin;
@@ -93,9 +91,6 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// Replaces an address that gRPC refuses, so that its calls fail as for any unknown host (RFC 6761).
     private static final String INVALID_HOST = "address.invalid";
 
-    private static final Class<? extends Channel> SOCKET =
-            Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class;
-
     /// Never stops. gRPC needs it to end a call, even after the channel has terminated, and a blocking caller would
     /// otherwise wait for ever.
     private static final EventLoop LOOP = EventLoops.make(
@@ -108,7 +103,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private final TlsContext tls;
     private final Bootstrap toClientSide = new Bootstrap()
             .group(LOOP)
-            .channel(SOCKET)
+            .channelFactory(FileDescriptors::newSocket)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
             .option(ChannelOption.TCP_NODELAY, true);
 

@@ -3,6 +3,7 @@ package io.redpoll.sentinel.state;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
+import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ChangeUsers;
@@ -37,6 +38,9 @@ public record StateLimits(long heapBytes) {
 
     /// The connections to a node of the cluster. Other nodes have more connections, and count twice.
     private static final int NODE_BYTES = 48 << 10;
+
+    /// Two for a master and for each of two replicas, and a share for clients and files.
+    private static final int DESCRIPTORS_PER_MASTER = 8;
 
     /// The connections keep the first entry of their node, even if the state has a smaller one by now.
     private static final int NODE_ENTRY_BYTES_MAX = 8 << 10;
@@ -174,6 +178,10 @@ public record StateLimits(long heapBytes) {
         boolean isCommand = entry.hasMonitor() && !entry.getMonitor().getFromFile();
         if (isCommand && growth.exceeds(mastersMax(), ControlSnapshot::getMonitoredCount)) {
             return heapTooSmall("more than " + mastersMax() + " masters");
+        }
+        long connectedMax = FileDescriptors.MAX / DESCRIPTORS_PER_MASTER;
+        if (isCommand && growth.exceeds(connectedMax, ControlSnapshot::getMonitoredCount)) {
+            return Optional.of("the sentinels have too few file descriptors for more masters: raise ulimit -n");
         }
         if (growth.exceeds(nodesMax(), StateLimits::nodes)) {
             return heapTooSmall("more nodes");
