@@ -208,8 +208,7 @@ final class Eviction {
         for (int looked = 0; looked < cells && samples > 0; looked++) {
             long entry = Memory.getLong(Segment.bucketAddress(word, 0) + cell * 8L);
             long record = Segment.record(entry);
-            hasExpiry |=
-                    record != 0 && (KeyRecord.expires(record) || KeyRecord.encoding(record) == Encoding.TIMED_TABLE);
+            hasExpiry |= record != 0 && KeyRecord.expires(record);
             if (record != 0
                     && Access.hasRoomToRemove(record)
                     && (!policy.onlyVolatile() || KeyRecord.expires(record))) {
@@ -223,9 +222,7 @@ final class Eviction {
             cell = cell + 1 == cells ? 0 : cell + 1;
         }
         if (worst == 0) {
-            if (!hasExpiry) {
-                Segment.setEarliest(word, Database.NEVER); // all records were checked
-            }
+            Segment.setMayHaveVolatileKeys(word, hasExpiry); // all records were checked
             return false;
         }
         table.locate(slot, word, worst);
@@ -234,15 +231,15 @@ final class Eviction {
         return true;
     }
 
-    /// From a random position on, the first segment in which a key may expire; 0 if the slot is empty. In a large
+    /// From a random position on, the first segment in which a key may expire; 0 if there is none. In a large
     /// slot, a random segment would rarely have one of a few such keys.
     private long volatileSegment(int slot) {
         long first = table.segmentAt(slot, random.nextLong());
         long word = first;
-        while (word != 0 && Segment.earliest(word) == Database.NEVER) {
+        while (word != 0 && !Segment.mayHaveVolatileKeys(word)) {
             word = table.segmentAt(slot, Segment.end(word));
             if (word == first) {
-                break; // a key may expire at the end of time
+                return 0;
             }
         }
         return word;

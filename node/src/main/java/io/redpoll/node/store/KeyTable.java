@@ -181,7 +181,7 @@ final class KeyTable {
         countTimed(0, Encoding.of(kind));
         if (expires) {
             database.volatiles.add(slot, 1);
-            expectExpiry(expiresAtMs);
+            expectKeyExpiry(expiresAtMs);
         }
         access.created(key);
         return record;
@@ -211,7 +211,7 @@ final class KeyTable {
             Memory.copy(key.address(), KeyRecord.keyAddress(written), keyLength);
         }
         if (expires) {
-            expectExpiry(expiresAtMs);
+            expectKeyExpiry(expiresAtMs);
         }
         return written;
     }
@@ -315,7 +315,7 @@ final class KeyTable {
             exchange(record, written);
         }
         if (expires) {
-            expectExpiry(expiresAtMs);
+            expectKeyExpiry(expiresAtMs);
         }
     }
 
@@ -375,6 +375,11 @@ final class KeyTable {
             database.timedHashes.add(
                     slot, (after == Encoding.TIMED_TABLE ? 1 : 0) - (before == Encoding.TIMED_TABLE ? 1 : 0));
         }
+    }
+
+    private void expectKeyExpiry(long atMs) {
+        Segment.setMayHaveVolatileKeys(segment, true);
+        expectExpiry(atMs);
     }
 
     private void expectExpiry(long atMs) {

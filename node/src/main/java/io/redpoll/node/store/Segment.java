@@ -11,6 +11,7 @@ import java.util.function.LongConsumer;
 /// ```
 /// word     bits 54–63 buckets · 48–53 depth · 6–47 address          what points at a segment
 /// header    0  int   records
+///           4  int   0 if none of its keys has an expiry time
 ///           8  long  lower bound for the expiry times of its records and of their fields
 ///          16  long  number of the last snapshot that has all of its content
 ///          24  long  number of the snapshot for which some records are marked as done, or 0
@@ -44,6 +45,7 @@ final class Segment {
     private static final int DEPTH_SHIFT = 48;
     private static final int HEADER_BYTES = 64;
     private static final int COUNT = 0;
+    private static final int VOLATILE = 4;
     private static final int EARLIEST = 8;
     private static final int VERSION = 16;
     private static final int MARKED = 24;
@@ -98,6 +100,20 @@ final class Segment {
 
     static void setEarliest(long word, long atMs) {
         Memory.putLong(address(word) + EARLIEST, atMs);
+    }
+
+    static boolean mayHaveVolatileKeys(long word) {
+        return Memory.getInt(address(word) + VOLATILE) != 0;
+    }
+
+    static void setMayHaveVolatileKeys(long word, boolean may) {
+        Memory.putInt(address(word) + VOLATILE, may ? 1 : 0);
+    }
+
+    /// Gives a new segment what is known about the expiry times in the one that it replaces.
+    static void inheritExpiry(long word, long former) {
+        setEarliest(word, earliest(former));
+        setMayHaveVolatileKeys(word, mayHaveVolatileKeys(former));
     }
 
     static long version(long word) {

@@ -90,7 +90,7 @@ final class SegmentedHashTable {
         }
         Segment.setMarked(rebuilt, Segment.marked(word));
         Segment.setCount(rebuilt, Segment.count(word));
-        Segment.setEarliest(rebuilt, Segment.earliest(word));
+        Segment.inheritExpiry(rebuilt, word);
         install(rebuilt);
         Segment.free(cache, word);
         return rebuilt;
@@ -122,8 +122,8 @@ final class SegmentedHashTable {
         Segment.setMarked(highWord, Segment.marked(word));
         Segment.setCount(lowWord, count - high);
         Segment.setCount(highWord, high);
-        Segment.setEarliest(lowWord, Segment.earliest(word));
-        Segment.setEarliest(highWord, Segment.earliest(word));
+        Segment.inheritExpiry(lowWord, word);
+        Segment.inheritExpiry(highWord, word);
         Segment.free(cache, word);
 
         if (!Directory.is(root)) {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class EvictionTest {
     private static final int KEYS = 20_000;
@@ -64,8 +65,9 @@ class EvictionTest {
         }
     }
 
-    @Test
-    void onlyVolatileKeyOfALargeSlotIsFound() {
+    @ParameterizedTest
+    @ValueSource(longs = {2_000_000, Long.MAX_VALUE})
+    void onlyVolatileKeyOfALargeSlotIsFound(long expiresAtMs) {
         store.config.policy(EvictionPolicy.VOLATILE_LRU);
         for (int i = 0; i < 500_000; i++) {
             store.set("{t}" + i, "", Strings.NO_EXPIRY);
@@ -73,7 +75,7 @@ class EvictionTest {
         store.config.maxmemoryBytes(1);
 
         for (int i = 0; i < 100; i++) {
-            store.set("{t}volatile" + i, "", 2_000_000);
+            store.set("{t}volatile" + i, "", expiresAtMs);
             assertFalse(store.keyspace.evictExactly(store.access));
             assertEquals(0, store.keyspace.volatileKeys(0));
         }
