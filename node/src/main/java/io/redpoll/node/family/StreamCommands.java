@@ -412,6 +412,7 @@ public final class StreamCommands implements Family {
                 throw CommandException.SETID_ADDED_TOO_FEW;
             }
         }
+        call.expect(content.groups());
         stream.set(
                 id,
                 added >= 0 ? added : content.added(),

@@ -162,7 +162,7 @@ public final class StreamGroupCommands implements Family {
         }
         var group = stream.content().group(call.at(3));
         if (group != null) {
-            call.expect(group.pendingCount());
+            call.expect(group.pendingCount() + group.consumers());
             stream.groups().destroy(group);
             stream.changed(Event.XGROUP_DESTROY);
         }

@@ -74,6 +74,7 @@ public final class StreamInfoCommands implements Family {
         reply.integer(content.added());
         replyId(reply, "recorded-first-entry-id", stream, content.first());
         if (producers != null) {
+            call.expect(producers.count());
             replyProducers(reply, producers);
         }
         if (isFull) {
@@ -130,9 +131,12 @@ public final class StreamInfoCommands implements Family {
         var reply = call.reply();
         reply.bulk("groups");
         reply.array(content.groups());
+        long steps = 0;
         for (int i = 0; i < content.groups(); i++) {
             var group = content.group(i);
-            call.expect(group.consumers() + 2 * (count == 0 ? group.pendingCount() : 0));
+            long shownMax = count == 0 ? Long.MAX_VALUE : Math.min(count, Integer.MAX_VALUE) * (1L + group.consumers());
+            steps += 1L + group.consumers() + Math.min(shownMax, 2 * group.pendingCount());
+            call.expect(steps);
             reply.map(7);
             reply.bulk("name");
             reply.bulk(group.name());

@@ -58,6 +58,11 @@ public final class StreamProducerCommands implements Family {
         if (seconds == 0 && idsMax == 0) {
             throw CommandException.error("At least one parameter must be specified");
         }
+        var producers = stream.content().producers();
+        if (producers != null) {
+            call.expect(producers.count());
+            call.expect(producers.ids());
+        }
         boolean needsLimits = takesUnusualLimits(stream);
         stream.producerIds().configure(seconds, idsMax);
         if (needsLimits) {

@@ -174,7 +174,7 @@ final class StreamTrimOptions {
         if (byId && (length > ENTRIES_COUNTED || references != References.KEEP)) {
             var entries = stream.entries(StreamId.MIN, minId);
             while (cut < ENTRIES_COUNTED && entries.next()) {
-                cut++;
+                call.expect(++cut * stream.lookupSteps());
             }
             cut = cut == ENTRIES_COUNTED ? length : cut;
         }

@@ -472,7 +472,7 @@ public final class Access {
         return listener.isBehind();
     }
 
-    /// Called before many expired fields of a hash are removed or looked at.
+    /// Called before many expired keys or fields are removed or looked at.
     void removingMany() {
         listener.removingMany();
     }

@@ -13,6 +13,7 @@ final class Scan {
     private static final int SLOT_BITS = 14;
 
     private static final int RANDOM_ATTEMPTS = 128;
+    private static final int FEW_EXPIRED_MAX = 10_000;
     private static final long LOCK_WAIT_NS = 200_000;
 
     private final Access access;
@@ -21,6 +22,9 @@ final class Scan {
     private final SplittableRandom random = new SplittableRandom();
     private final SegmentScan steps = new SegmentScan();
     private final Slice key = new Slice();
+
+    /// The expired keys that this call has skipped. A replica keeps them until its master deletes them.
+    private long expiredCount;
 
     Scan(Access access, KeyTable table, SlotLocks locks) {
         this.access = access;
@@ -33,7 +37,7 @@ final class Scan {
         int slot = (int) cursor & (HashSlot.COUNT - 1);
         long position = cursor >>> SLOT_BITS;
         var counts = table.database().counts;
-        steps.begin();
+        begin();
         while (slot < HashSlot.COUNT) {
             if (counts.get(slot) != 0) {
                 lock(slot);
@@ -58,7 +62,7 @@ final class Scan {
     /// See [Keys#scanFrom(int, long, int, IntPredicate, Visitor)].
     long from(int first, long position, int count, IntPredicate mayGoOn, Visitor visitor) {
         var counts = table.database().counts;
-        steps.begin();
+        begin();
         long next = slot(first, position, count, visitor);
         int slot = first;
         while (next == 0 && ++slot < HashSlot.COUNT && steps.shown() < count && mayGoOn.test(slot)) {
@@ -79,6 +83,11 @@ final class Scan {
         return slot == HashSlot.COUNT ? -1 : (next << SLOT_BITS) | slot;
     }
 
+    private void begin() {
+        steps.begin();
+        expiredCount = 0;
+    }
+
     /// Takes the lock, unless the caller holds them all.
     private void lock(int slot) {
         while (!access.holdsAllLocks() && !locks.tryLock(slot, LOCK_WAIT_NS)) {
@@ -97,6 +106,9 @@ final class Scan {
     private long slot(int slot, long position, int count, Visitor visitor) {
         return steps.step(table.database().words.get(slot), position, count, record -> {
             if (KeyRecord.isExpired(record, access.nowMs())) {
+                if (++expiredCount == FEW_EXPIRED_MAX) {
+                    access.removingMany();
+                }
                 return false;
             }
             visitor.visit(KeyRecord.key(record, key), KeyRecord.type(record));
@@ -106,7 +118,7 @@ final class Scan {
 
     /// See [Keys#keysInSlot(int, int, Visitor)].
     int some(int slot, int max, Visitor visitor) {
-        steps.begin();
+        begin();
         slot(slot, 0, max, (key, type) -> {
             if (steps.shown() < max) {
                 visitor.visit(key, type);

@@ -25,6 +25,7 @@ import io.redpoll.node.family.ScanCommands;
 import io.redpoll.node.family.SortCommands;
 import io.redpoll.node.family.StreamCommands;
 import io.redpoll.node.family.StreamGroupCommands;
+import io.redpoll.node.family.StreamInfoCommands;
 import io.redpoll.node.family.StreamPendingCommands;
 import io.redpoll.node.family.StreamReadCommands;
 import io.redpoll.node.family.StringCommands;
@@ -95,6 +96,7 @@ class UnderestimatedWorkTest {
                 new ScanCommands(),
                 new SortCommands(() -> false),
                 new StreamCommands(),
+                new StreamInfoCommands(),
                 new StreamReadCommands(),
                 new StreamGroupCommands(),
                 new StreamPendingCommands(),
@@ -381,6 +383,25 @@ class UnderestimatedWorkTest {
 
         assertEquals("", client.ask(command));
         assertTrue(client.awaitReply().length() > 2_400_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "12000, SET k# v PXAT 1, SCAN 0",
+        "12000, SET k# v PXAT 1, RANDOMKEY",
+        "12000, XGROUP CREATE s g# 0 MKSTREAM, XINFO STREAM s FULL",
+        "12000, XGROUP CREATE s g# 0 MKSTREAM, XSETID s 5-5",
+        "1100, XADD s #-1 WIDE, XTRIM s MINID ~ 2000 LIMIT 1"
+    })
+    void workOnElementsThatAreNotReturnedMovesToAWorker(int count, String write, String command) {
+        for (int i = 1; i <= count; i++) {
+            apply(write.replace("#", Integer.toString(i)).replace(" WIDE", " a b".repeat(i == 1 ? 5_000 : 1)));
+        }
+        var client = loop.client(dispatch);
+        client.allowWorkers();
+
+        assertEquals("", client.ask(command));
+        assertFalse(client.awaitReply().startsWith("-"));
     }
 
     @Test
