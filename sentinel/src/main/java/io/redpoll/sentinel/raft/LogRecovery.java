@@ -20,6 +20,7 @@ final class LogRecovery implements PeriodicCheck {
     private final ControlGroup group;
     private final Path directory;
     private boolean wasFull;
+    private boolean isFailureLogged;
 
     LogRecovery(ControlGroup group, Path directory) {
         this.group = group;
@@ -48,11 +49,27 @@ final class LogRecovery implements PeriodicCheck {
         }
         wasFull = isFull;
         if (!isFull) {
-            group.resume();
+            resume();
         }
         if (group.isBehind() && group.leader().isPresent()) {
             group.move(group::catchUp);
             LOG.info("This sentinel writes its Raft log again");
+        }
+    }
+
+    private void resume() throws IOException {
+        try {
+            group.resume();
+            isFailureLogged = false;
+        } catch (IOException failure) {
+            if (!isFailureLogged) {
+                isFailureLogged = true;
+                LOG.log(
+                        Level.WARNING,
+                        "This sentinel takes no part in failovers. If that lasts, restart it. {0}",
+                        ErrorText.of(failure));
+            }
+            throw failure;
         }
     }
 }
