@@ -8,6 +8,7 @@ import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
@@ -87,10 +88,10 @@ public final class ConfigCommands implements Family {
             if (Config.isSecret(call.at(i).toString())) {
                 call.secret(i + 1);
             }
-            if (call.at(i).is("APPENDONLY")) {
-                call.expect(Long.MAX_VALUE); // it waits for the disk
-            }
             assignments.add(new Assignment(call.at(i).toString(), call.at(i + 1).toString()));
+        }
+        if (assignments.stream().anyMatch(assignment -> Ascii.equalsIgnoreCase(assignment.name(), "appendonly"))) {
+            call.expect(Long.MAX_VALUE); // it waits for the disk
         }
         try {
             settings.set(assignments);

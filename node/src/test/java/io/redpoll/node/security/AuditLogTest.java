@@ -69,4 +69,16 @@ class AuditLogTest {
         assertTrue(HeapBudget.LOGS.usedBytes() - before < 2 * RecentEntries.BYTES_MAX);
         assertTimeoutPreemptively(Duration.ofSeconds(10), log::close);
     }
+
+    @Test
+    void commandThatMovesToAWorkerShowsNoSecret(@TempDir Path directory) throws IOException {
+        var file = directory.resolve("audit.json");
+        try (var node = TestServers.start("--audit-log", file.toString());
+                var peer = new RespClient(node.port())) {
+            assertEquals("+OK", peer.ask("CONFIG SET appendonly no masterauth hidden"));
+        }
+
+        assertTrue(Files.readString(file).contains("masterauth"));
+        assertFalse(Files.readString(file).contains("hidden"));
+    }
 }
