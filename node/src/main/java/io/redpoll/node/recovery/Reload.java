@@ -1,5 +1,6 @@
 package io.redpoll.node.recovery;
 
+import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.store.Keyspace;
@@ -59,6 +60,9 @@ public final class Reload {
     }
 
     private void alone(SnapshotStarter.Work<IOException> work) throws IOException {
+        if (dispatch.state().is(ServingState.LOADING)) {
+            throw new IOException("the data is still being loaded");
+        }
         rewriter.cancel();
         try {
             if (!cuts.awaitTurn(TURN_MS_MAX)) {

@@ -151,6 +151,16 @@ class RewriterTest {
     }
 
     @Test
+    void reloadIsRefusedDuringTheFirstLoad() throws Exception {
+        dispatch.state().restrict(ServingState.LOADING);
+        try (var recovery = recovery()) {
+            assertThrows(IOException.class, () -> reload(recovery, new SnapshotStarter(keyspace, journal.file())));
+
+            assertFalse(recovery.isAppendOnly());
+        }
+    }
+
+    @Test
     void promotionWaitsForAReload() throws Exception {
         var snapshots = new SnapshotStarter(keyspace, journal.file());
         var promotion = Thread.ofPlatform().unstarted(() -> snapshots.exclusively(() -> journal.begin(2, "sentinel")));
