@@ -61,7 +61,7 @@ public enum Diagnosis {
 
     /// The replica that leads in a newer epoch while the master is down or does not lead. Always empty in strict mode,
     /// where only an election shows that a node has all acknowledged writes.
-    static Optional<NodeEntry> successor(Shard shard, Function<NodeEntry, Verdict> verdicts) {
+    public static Optional<NodeEntry> successor(Shard shard, Function<NodeEntry, Verdict> verdicts) {
         var master = verdicts.apply(shard.master());
         var seen = master.observation();
         if (shard.strictReplicas() > 0 || !(master.down() || (seen != null && leadsSince(seen.status()) < 0))) {
