@@ -40,6 +40,11 @@ public interface Connection {
         closeAfterReply();
     }
 
+    /// False from before the moment at which the client can see the end of the connection.
+    default boolean isOpen() {
+        return true;
+    }
+
     /// Closes at once.
     void close();
 

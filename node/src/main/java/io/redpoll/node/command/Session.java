@@ -98,7 +98,7 @@ public final class Session {
     private volatile @Nullable Waiting waiting;
     private long writtenPosition;
     private boolean hasWritten;
-    private volatile boolean closing;
+    private boolean closing;
     private @Nullable ClientBudget budget;
 
     /// This field and the next one are changed under the lock of the [ClientBudget].

@@ -78,7 +78,7 @@ public final class Pauses {
 
             @Override
             public boolean needsOpenInput() {
-                return slot == Frame.NO_SLOT && !state.is(ServingState.DISK_BEHIND);
+                return slot == Frame.NO_SLOT && state.is(BY_CLIENT | BY_HAND_OVER);
             }
         });
         if (!state.is(ALL)) {

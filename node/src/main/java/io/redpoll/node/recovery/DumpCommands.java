@@ -263,7 +263,8 @@ public final class DumpCommands implements Family {
     /// Does nothing if the connection was closed while the command waited for a worker thread. After a failed MIGRATE,
     /// the source relies on that: it may have deleted or changed the key since.
     void restoreAsking(Call call) {
-        if (call.session().isOffloaded() && call.session().ofClient().isClosing()) {
+        if (call.session().isOffloaded()
+                && !call.session().ofClient().connection().isOpen()) {
             throw CommandException.error("The connection is closed");
         }
         restore(call);

@@ -530,6 +530,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponed.add(this::sentReplies);
             return;
         }
+        if (isInputClosed) {
+            session.active(time.nowNs());
+        }
         output.checkLimit();
         if (session.isClosing()) {
             finish();
@@ -708,17 +711,24 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         } else if (!session.isWaiting()) {
             session.closing();
         }
+        if (isInputClosed) {
+            closeIfDone();
+            return;
+        }
         flushOrDefer();
-        boolean needsInput = !session.isWaiting() && mayRunRequests();
-        if (!isInputClosed) {
-            if (needsInput) {
-                channel.config().setAutoRead(true);
-            }
-        } else if (needsOpenInput()) {
-            SocketBuffers.close(channel);
-        } else if (needsInput && postponed == null && !session.isClosing()) {
+        if (!session.isWaiting() && mayRunRequests()) {
+            channel.config().setAutoRead(true);
+        }
+    }
+
+    /// Sends the replies of a client that has closed its half of the connection, and closes it after the last one.
+    private void closeIfDone() {
+        if (!session.isWaiting() && mayRunRequests() && postponed == null) {
             session.closing();
-            flush();
+        }
+        flushOrDefer();
+        if (needsOpenInput()) {
+            SocketBuffers.close(channel);
         }
     }
 
@@ -744,6 +754,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     @Override
+    public boolean isOpen() {
+        return channel.isOpen();
+    }
+
+    @Override
     public void reset() {
         SocketBuffers.dropOnClose(channel);
         close();
@@ -752,12 +767,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void close() {
         isCloseRequested = true;
-        boolean isBetweenCommands = channel.eventLoop().inEventLoop() && !running;
-        if (isBetweenCommands) {
-            session.closing(); // before the client can see the end
-        }
         SocketBuffers.close(channel);
-        if (isBetweenCommands) {
+        if (channel.eventLoop().inEventLoop() && !running) {
+            session.closing();
             // At once, because the loop may serve thousands of other clients before it releases this one.
             input.release();
             replies.close();

@@ -48,6 +48,7 @@ final class ManualLoop {
         private final Dispatcher dispatcher;
         private final RespWriter reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         final Session session = new Session(1, this, reply, 0);
+        private boolean isOpen = true;
         private boolean mayHandOff;
         private boolean hasHandedOff;
         private boolean mayUseWorkers;
@@ -110,6 +111,16 @@ final class ManualLoop {
         @Override
         public void handOffLoop() {
             hasHandedOff = true;
+        }
+
+        @Override
+        public void close() {
+            isOpen = false;
+        }
+
+        @Override
+        public boolean isOpen() {
+            return isOpen;
         }
 
         boolean hasHandedOff() {

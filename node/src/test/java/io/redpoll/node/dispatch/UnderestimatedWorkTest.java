@@ -143,7 +143,7 @@ class UnderestimatedWorkTest {
                 StandardCharsets.ISO_8859_1);
         var queued = OffloadedSession.Client.of(source.session);
         if (isClosed) {
-            source.session.closing();
+            source.close();
         }
 
         new OffloadedSession(dispatch).run(queued, null, request, 4).release();
