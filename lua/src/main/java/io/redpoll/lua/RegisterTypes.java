@@ -125,7 +125,8 @@ final class RegisterTypes {
                     out.set(a, numbers[pc].get(Op.b(instruction)));
                 }
             }
-            case Op.CALL, Op.VARARG -> out.clear(a, count);
+            case Op.CALL -> out.clear(a, count);
+            case Op.VARARG -> out.clear(a, varargEnd(instruction));
             case Op.TFORLOOP -> out.clear(a + 2, count);
             case Op.FORPREP -> out.set(a, a + 3);
             case Op.FORLOOP -> {
@@ -137,6 +138,11 @@ final class RegisterTypes {
         }
         out.andNot(captured);
         return out;
+    }
+
+    /// The first register that VARARG does not write. Unlike a call, it may write to a variable below other ones.
+    private int varargEnd(int instruction) {
+        return Op.b(instruction) == 0 ? count : Op.a(instruction) + Op.b(instruction) - 1;
     }
 
     boolean isNumberOperand(int pc, int operand) {
@@ -218,7 +224,7 @@ final class RegisterTypes {
             case Op.FORLOOP, Op.FORPREP -> before.set(a, a + 3);
             case Op.TFORLOOP -> before.set(a, a + 3);
             case Op.SETLIST -> before.set(a, b == 0 ? count : a + b + 1);
-            case Op.VARARG -> before.clear(a, b == 0 ? count : Math.max(a, a + b - 1));
+            case Op.VARARG -> before.clear(a, varargEnd(instruction));
             default -> {}
         }
         return before;

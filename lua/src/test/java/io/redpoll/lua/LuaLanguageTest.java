@@ -32,6 +32,7 @@ final class LuaLanguageTest {
                 "1 2 nil | local a, b, c = (function() return 1, 2 end)() return a, b, c",
                 "1 | return ((function() return 1, 2 end)())",
                 "3 a c | local function f(...) return select('#', ...), (...), (select(3, ...)) end return f('a', 'b', 'c')",
+                "5 | local function f(...) local q local n = 5 q = ... return n end return f(1)",
                 "2 | local function f(...) return arg.n end return f(1, 2)",
                 "3 | local t = {1, 2, 3, nil} return #t",
                 "4 | local t = {1, 2, nil, 4} return #t",

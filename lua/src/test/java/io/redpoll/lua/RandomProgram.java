@@ -111,7 +111,7 @@ final class RandomProgram {
             text.append(variable()).append(" = ").append(expression(2)).append('\n');
             return;
         }
-        switch (random.nextInt(22)) {
+        switch (random.nextInt(24)) {
             case 0, 1, 2 ->
                 text.append(target()).append(" = ").append(expression(3)).append('\n');
             case 3 ->
@@ -251,6 +251,7 @@ final class RandomProgram {
                         .append(expressions(2))
                         .append(")\n");
             case 17 -> text.append("error(").append(expressions(2)).append(")\n".repeat(1));
+            case 18, 19 -> functionOfNumbers();
             default ->
                 text.append(pick("a", "b", "c"))
                         .append('[')
@@ -259,6 +260,34 @@ final class RandomProgram {
                         .append(expression(2))
                         .append('\n');
         }
+    }
+
+    /// No closure captures these variables, so compiled code keeps their numbers outside the stack.
+    private void functionOfNumbers() {
+        var variables = String.join(", ", VARIABLES);
+        text.append("emit(pcall(function(...) local %s = 1, 2, 3, 4, 5, 6\n".formatted(variables));
+        for (int i = random.nextInt(8); i >= 0; i--) {
+            var assignment = "%s = %s".formatted(pick(variable(), variable() + ", " + variable()), numbers());
+            text.append(pick("%s", "%s", "for i = 1, 3 do %s f = f + i end", "if a < b then %s end")
+                            .replace("%s", assignment))
+                    .append('\n');
+        }
+        text.append("return %s end, 7, 8))\n".formatted(variables));
+    }
+
+    private String numbers() {
+        return pick(
+                "...",
+                "(...)",
+                "9, ...",
+                "math.modf(" + variable() + ")",
+                "#{...}",
+                "-" + variable(),
+                variable() + " .. 1",
+                variable() + ", " + variable(),
+                variable() + pick(" and ", " or ") + variable(),
+                variable() + " > 3 and " + variable() + " or 0",
+                variable() + pick(" + ", " - ", " * ") + variable());
     }
 
     private void breakMaybe() {
