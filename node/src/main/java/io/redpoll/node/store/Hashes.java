@@ -214,7 +214,19 @@ public final class Hashes {
 
     /// Iterates over all fields, in no order.
     public ElementIterator elements() {
+        expectHiddenFields(access, record);
         return elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record), access.nowMs());
+    }
+
+    /// Called before an iteration over any value. The count of a hash leaves out its expired fields, but they are
+    /// work, too.
+    static void expectHiddenFields(Access access, long record) {
+        long home = KeyRecord.valueAddress(record);
+        if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE
+                && FieldTimes.earliest(home) <= access.nowMs()
+                && MemberTable.count(home) > SEEN_ON_LOOP_MAX) {
+            access.removingMany();
+        }
     }
 
     /// Passes a random field to the visitor; all are about equally likely. The hash must have fields.

@@ -279,6 +279,7 @@ public final class Keys {
         if (record == 0 || KeyRecord.isString(record)) {
             return null;
         }
+        Hashes.expectHiddenFields(access, record);
         elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record), access.nowMs());
         return elements.isTimed() && elements.count() == 0 ? null : elements;
     }

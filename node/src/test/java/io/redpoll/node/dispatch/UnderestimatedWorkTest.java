@@ -20,6 +20,8 @@ import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.ConfigCommands;
+import io.redpoll.node.family.HashCommands;
+import io.redpoll.node.family.HashExpiryCommands;
 import io.redpoll.node.family.ListCommands;
 import io.redpoll.node.family.ScanCommands;
 import io.redpoll.node.family.SortCommands;
@@ -52,6 +54,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,6 +95,8 @@ class UnderestimatedWorkTest {
     void declareCommands() {
         dispatch.commands(CommandTable.of(
                 new StringCommands(() -> 512 << 20),
+                new HashCommands(),
+                new HashExpiryCommands(),
                 new ListCommands(),
                 new BlockingListCommands(),
                 new ScanCommands(),
@@ -402,6 +408,18 @@ class UnderestimatedWorkTest {
 
         assertEquals("", client.ask(command));
         assertFalse(client.awaitReply().startsWith("-"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HGETALL h", "HKEYS h", "DUMP h"})
+    void hashWithManyExpiredFieldsMovesToAWorker(String command) {
+        var client = loop.client(dispatch);
+        var fields = IntStream.range(0, 60_000).mapToObj(Integer::toString).collect(Collectors.joining(" "));
+        apply("HSET h left v " + fields.replace(" ", " v ") + " v", "HPEXPIREAT h 1 FIELDS 60000 " + fields);
+        client.allowWorkers();
+
+        assertEquals("", client.ask(command));
+        assertTrue(client.awaitReply().contains("left"));
     }
 
     @Test
