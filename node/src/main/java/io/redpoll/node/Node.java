@@ -387,7 +387,7 @@ public final class Node implements AutoCloseable {
                 new DebugCommands(
                         () -> SecurityConfig.of(config).debugCommand(), dispatch, expirer, persistence.reload()),
                 new ConfigCommands(config, counters::reset),
-                new MigrateCommands(migrations, state::leadership, Thread::startVirtualThread),
+                new MigrateCommands(migrations, state::leadership),
                 new SyncCommands(member),
                 new ResetCommands(member, control, cluster == null ? otherKeys -> null : cluster::deleteOldCopies),
                 new ReplicationCommands(

@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
 
 /// MIGRATE, which moves keys to another server.
@@ -29,19 +30,20 @@ public final class MigrateCommands implements Family {
     /// The approximate heap memory of a migration, without the names of its keys.
     private static final int MIGRATION_BYTES = 256 << 10;
 
+    /// Platform threads, because serializing large values on virtual threads would keep all others from running.
+    private static final Executor RUNNERS = Executors.newCachedThreadPool(
+            Thread.ofPlatform().name("migrate").daemon().factory());
+
     private final KeyMigrator migrations;
     private final LongSupplier leadership;
-    private final Executor background;
 
     /// Migrations continue if their clients disconnect, so nothing else limits them.
     private final HeapAccount heap = HeapBudget.MIGRATIONS.open();
 
     /// @param leadership supplies the number of this node's period as leader
-    /// @param background runs migrations, which wait for the other server
-    public MigrateCommands(KeyMigrator migrations, LongSupplier leadership, Executor background) {
+    public MigrateCommands(KeyMigrator migrations, LongSupplier leadership) {
         this.migrations = migrations;
         this.leadership = leadership;
-        this.background = background;
     }
 
     final Command migrate = writes("migrate host port key destination-db:integer timeout:integer"
@@ -77,7 +79,7 @@ public final class MigrateCommands implements Family {
         var session = call.session();
         long beganIn = leadership.getAsLong();
         session.await(() -> {});
-        background.execute(() -> {
+        RUNNERS.execute(() -> {
             var outcome = run(wanted, bytes);
             session.connection().execute(() -> {
                 session.writtenPosition(Math.max(session.writtenPosition(), outcome.writtenPosition()));

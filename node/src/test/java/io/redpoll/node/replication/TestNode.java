@@ -188,10 +188,7 @@ final class TestNode implements AutoCloseable {
                     new ClusterCommands(
                             state, NodeAnnouncement.of(config, identity.nodeId(), directory), keyspace, journal::end),
                     new CommandCommands(dispatch::table),
-                    new MigrateCommands(
-                            new KeyMigrator(dispatch, peers, new TlsContext(), timer),
-                            state::leadership,
-                            Thread::startVirtualThread),
+                    new MigrateCommands(new KeyMigrator(dispatch, peers, new TlsContext(), timer), state::leadership),
                     new DumpCommands(() -> RdbVersion.AUTO),
                     new SyncCommands(member),
                     new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table)),
