@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import jdk.net.ExtendedSocketOptions;
 
 /// A connection to the server that keys move to. Blocks, and is used by one thread at a time.
 final class MigrationTarget implements AutoCloseable {
@@ -25,6 +26,12 @@ final class MigrationTarget implements AutoCloseable {
 
     /// The approximate heap memory of a connection, with its buffers and TLS.
     static final int HEAP_BYTES = 112 << 10;
+
+    /// After a reset of the other machine, only a probe shows that the connection has ended. Unanswered probes prove
+    /// nothing, so there are as many as Linux allows.
+    private static final int KEEP_ALIVE_SECONDS = 5;
+
+    private static final int KEEP_ALIVE_PROBES = 127;
 
     private static final int LINE_BYTES_MAX = 4096;
     private static final int PART_BYTES = 1 << 20;
@@ -58,6 +65,10 @@ final class MigrationTarget implements AutoCloseable {
         var socket = new OutgoingSocket();
         try {
             socket.setTcpNoDelay(true);
+            socket.setKeepAlive(true);
+            socket.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
+            socket.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, KEEP_ALIVE_SECONDS);
+            socket.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, KEEP_ALIVE_PROBES);
             socket.setSoTimeout((int) timeoutMs);
             socket.connect(
                     HostLookups.STRANGERS.resolve(address.host(), address.port(), (int) timeoutMs), (int) timeoutMs);
