@@ -327,7 +327,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.active(nowNs);
         if (!isTurnOpen) {
             turnBeganNs = nowNs;
-        } else if (nowNs - turnBeganNs > TURN_NS && !hasYielded) {
+        } else if (nowNs - turnBeganNs > TURN_NS) {
             yieldTurn();
         }
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
@@ -419,8 +419,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Continues after the event loop has served its other clients. The task needs a delay, because it would otherwise
     /// run before they are served.
     private void yieldTurn() {
-        hasYielded = true;
-        channel.eventLoop().schedule(resumeNow, 1, TimeUnit.NANOSECONDS);
+        if (!hasYielded) {
+            hasYielded = true;
+            channel.eventLoop().schedule(resumeNow, 1, TimeUnit.NANOSECONDS);
+        }
     }
 
     /// Charges the client for the heap memory that the arguments of an incomplete request use, because a request can
@@ -538,7 +540,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             finish();
         } else if (replies.takesMore()
                 && (session.reply().size() > 0 || !channel.config().isAutoRead())) {
-            resume();
+            yieldTurn();
         }
     }
 
@@ -573,7 +575,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
         if (replies.takesMore()) {
-            resume();
+            yieldTurn(); // with TLS, each flush of a large reply causes this event
         }
     }
 
