@@ -23,6 +23,8 @@ interface PeriodicCheck {
                 } catch (IOException e) {
                     Logger.getLogger(getClass().getName())
                             .log(Level.FINE, "A check of the Raft member failed: {0}", ErrorText.of(e));
+                } catch (RuntimeException bug) {
+                    Logger.getLogger(getClass().getName()).log(Level.SEVERE, "A check of the Raft member failed", bug);
                 }
             }
         } catch (InterruptedException end) {
