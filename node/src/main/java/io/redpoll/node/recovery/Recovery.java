@@ -108,8 +108,23 @@ public final class Recovery implements AutoCloseable {
         return loaded;
     }
 
-    private synchronized void deferSettings() {
-        isLoaded = false;
+    @FunctionalInterface
+    private interface Reload {
+        /// @param writing null if `appendonly` is off
+        /// @return whether the data was reloaded
+        boolean run(@Nullable AofWriter writing) throws IOException;
+    }
+
+    /// Runs a reload. Settings that change meanwhile take effect afterwards, because they can replace the writer.
+    private boolean withSettingsDeferred(Reload reload) throws IOException {
+        synchronized (this) {
+            isLoaded = false;
+        }
+        try {
+            return reload.run(writer);
+        } finally {
+            applySettings();
+        }
     }
 
     private synchronized void applySettings() throws IOException {
@@ -359,13 +374,7 @@ public final class Recovery implements AutoCloseable {
     ///     replay. Only a full resynchronization helps then
     /// @throws IllegalStateException if the file could not be replayed, so that the data is lost
     public boolean cutTo(long offset) throws IOException {
-        deferSettings();
-        try {
-            var writing = writer;
-            return writing != null && writing.isComplete() && cutTo(offset, writing);
-        } finally {
-            applySettings();
-        }
+        return withSettingsDeferred(writing -> writing != null && writing.isComplete() && cutTo(offset, writing));
     }
 
     private boolean cutTo(long offset, AofWriter writing) throws IOException {
@@ -507,17 +516,13 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return false if there is no such file, or it is not complete yet: nothing was done then
     boolean reloadLocked() throws IOException {
-        deferSettings();
-        try {
-            var writing = writer;
+        return withSettingsDeferred(writing -> {
             if (writing == null || !writing.isComplete()) {
                 return false;
             }
             reloadLocked(writing);
             return true;
-        } finally {
-            applySettings();
-        }
+        });
     }
 
     private void reloadLocked(AofWriter writing) throws IOException {
@@ -634,18 +639,15 @@ public final class Recovery implements AutoCloseable {
     /// Loads the append-only file again, after the data was deleted for an invalid snapshot.
     /// Without such a file, the node stays empty, as in Redis, and [lacks writes][MissingWrites].
     public void restoreDeletedData() throws IOException {
-        deferSettings();
-        try {
-            var writing = writer;
+        withSettingsDeferred(writing -> {
             if (writing == null || transitory || !writing.isComplete() || !hasRoomToClose(writing)) {
                 missing.dataDeleted();
-            } else {
-                writing.close();
-                reload();
+                return false;
             }
-        } finally {
-            applySettings();
-        }
+            writing.close();
+            reload();
+            return true;
+        });
     }
 
     /// Writes what was appended, and calls fsync.
