@@ -16,8 +16,6 @@ import io.redpoll.proto.process.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
 
 /// MIGRATE, which moves keys to another server.
@@ -29,10 +27,6 @@ public final class MigrateCommands implements Family {
 
     /// The approximate heap memory of a migration, without the names of its keys.
     private static final int MIGRATION_BYTES = 256 << 10;
-
-    /// Platform threads, because serializing large values on virtual threads would keep all others from running.
-    private static final Executor RUNNERS = Executors.newCachedThreadPool(
-            Thread.ofPlatform().name("migrate").daemon().factory());
 
     private final KeyMigrator migrations;
     private final LongSupplier leadership;
@@ -79,7 +73,7 @@ public final class MigrateCommands implements Family {
         var session = call.session();
         long beganIn = leadership.getAsLong();
         session.await(() -> {});
-        RUNNERS.execute(() -> {
+        MigrationThreads.POOL.execute(() -> {
             var outcome = run(wanted, bytes);
             session.connection().execute(() -> {
                 session.writtenPosition(Math.max(session.writtenPosition(), outcome.writtenPosition()));

@@ -28,8 +28,6 @@ import java.util.BitSet;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -68,11 +66,6 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
     /// The limit for the commands of all calls that have not run yet. One value may be 512 MiB or more.
     private static final long BUFFERED_BYTES_MAX = 2_000L << 20;
-
-    /// Platform threads, because a slow command on a virtual thread would keep all others from running. There is
-    /// at most one for each [InternalClient].
-    private static final Executor RUNNERS = Executors.newCachedThreadPool(
-            Thread.ofPlatform().name("slot receiver").daemon().factory());
 
     /// How many calls may wait for a replica at once. Each of them polls.
     private static final int SAFETY_WAITS_MAX = 32;
@@ -343,7 +336,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 return NO_MEMORY;
             }
             try {
-                return CompletableFuture.supplyAsync(() -> run(writer), Context.currentContextExecutor(RUNNERS))
+                return CompletableFuture.supplyAsync(
+                                () -> run(writer), Context.currentContextExecutor(MigrationThreads.POOL))
                         .join();
             } finally {
                 parsedCommands.release(bytes);
