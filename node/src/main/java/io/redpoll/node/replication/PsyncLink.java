@@ -81,6 +81,9 @@ final class PsyncLink implements MasterLink {
     private volatile long syncBytes;
     private volatile RedisPosition position;
 
+    /// The replication id of the data here. Unlike the position, it stays known if the stream cannot be continued.
+    private String replicationId;
+
     /// The socket of the connection, even before it is open: closing it ends every wait for the master.
     private volatile Socket socket = new Socket();
 
@@ -110,6 +113,7 @@ final class PsyncLink implements MasterLink {
         this.isNamedAnew = leader.mayReplace();
         this.caughtUp = caughtUp;
         this.position = position;
+        this.replicationId = position.replicationId();
         this.hasLeadersData = position.isKnown();
         this.epoch = data.journal().epochs().epoch();
         this.client = shared.client();
@@ -271,6 +275,7 @@ final class PsyncLink implements MasterLink {
 
     private void linked() {
         client.begin(position.database());
+        replicationId = position.replicationId();
         link = Follower.Link.CONNECTED;
         hasLeadersData = true;
         isNamedAnew = false;
@@ -366,7 +371,7 @@ final class PsyncLink implements MasterLink {
         if (isEmpty
                 && !mayReplace()
                 && data.keys() > 0
-                && !next.replicationId().equals(position.replicationId())
+                && !next.replicationId().equals(replicationId)
                 && !dataLoss.allowsReplacement(leader, "it is empty", () -> stopped)) {
             throw new IOException(
                     "it has no data, perhaps because it lost it in a restart. The %d keys here are kept. REPLICAOF %s %d here replaces them; REPLICAOF NO ONE here makes this node the master"

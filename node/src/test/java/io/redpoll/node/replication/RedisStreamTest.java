@@ -155,7 +155,10 @@ class RedisStreamTest {
         link.send(command("INCR key"));
         awaitReply("$1", "GET key");
         link.send(command(deletion));
-        assertEquals("?", master.nextLink().id());
+        var next = master.nextLink();
+        assertEquals("?", next.id());
+        next.sendEmptyFile();
+        awaitReply(":0", "DBSIZE");
     }
 
     @ParameterizedTest
