@@ -209,6 +209,7 @@ public final class ControlGroup implements AutoCloseable {
         var former = instance;
         var members = suspendedIn;
         if (former != null && members != null) {
+            directory.restoreEmptyVote(former.term());
             open(former.id, former.firstPeers);
             members.forEach(this::moved);
         }

@@ -41,7 +41,7 @@ final class LogCheck {
     /// @param directory the Raft directory, which must have data
     /// @throws FileSystemException if a file cannot be opened, which says nothing about its content
     static Optional<Path> damagedFile(Path directory, Path peerFile) throws FileSystemException {
-        var check = new LogCheck(directory.resolve(RaftInstance.GROUP.getUuid().toString()));
+        var check = new LogCheck(new RaftDirectory(directory).groupDirectory());
         try {
             check.verifyChecksum(peerFile);
             check.readSnapshots();
@@ -102,7 +102,7 @@ final class LogCheck {
 
     /// The file is missing if the first start was interrupted.
     private void readVote() throws IOException {
-        file = group.resolve("current").resolve("raft-meta");
+        file = RaftDirectory.voteFile(group);
         if (!Files.exists(file)) {
             require(list("current").isEmpty());
             return;

@@ -18,7 +18,12 @@ public record RaftDirectory(Path path) {
     private static final String PEER_FILE = "sentinel.peer";
 
     public boolean hasData() {
-        return Files.isDirectory(path.resolve(RaftInstance.GROUP.getUuid().toString()));
+        return Files.isDirectory(groupDirectory());
+    }
+
+    /// The directory in which Ratis keeps its files.
+    Path groupDirectory() {
+        return path.resolve(RaftInstance.GROUP.getUuid().toString());
     }
 
     /// Creates the directory for a new member.
@@ -35,6 +40,22 @@ public record RaftDirectory(Path path) {
 
     private Path peerFile() {
         return path.resolveSibling(PEER_FILE);
+    }
+
+    /// Replaces the file with the vote if it is empty, as Ratis leaves it on a full disk. The new file has a vote for
+    /// the member itself, so the member cannot vote a second time in that term.
+    ///
+    /// @param term the latest term that the member has seen
+    void restoreEmptyVote(long term) throws IOException {
+        var file = voteFile(groupDirectory());
+        if (Files.exists(file) && Files.size(file) == 0) {
+            DurableFile.write(
+                    file, ("term=" + term + "\nvotedFor=" + peerId() + "\n").getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    static Path voteFile(Path groupDirectory) {
+        return groupDirectory.resolve("current").resolve("raft-meta");
     }
 
     /// Moves the data out of the way if one of its files is damaged. This sentinel then starts like one that has lost

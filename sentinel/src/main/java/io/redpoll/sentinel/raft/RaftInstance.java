@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
@@ -46,6 +47,7 @@ final class RaftInstance implements AutoCloseable {
     final RaftServer server;
     final GroupClient client;
 
+    private final DivisionInfo info;
     private final PeerServices service;
     private final CompletableFuture<@Nullable Void> started = new CompletableFuture<>();
 
@@ -69,8 +71,9 @@ final class RaftInstance implements AutoCloseable {
         RaftIds.PROCESS.add(id);
         PrivateFiles.createDirectories(directory);
         machine.listen(listener);
-        machine.listen(new PrivateLog(directory.resolve(GROUP.getUuid().toString())));
-        boolean isKnown = new RaftDirectory(directory).hasData();
+        var files = new RaftDirectory(directory);
+        machine.listen(new PrivateLog(files.groupDirectory()));
+        boolean isKnown = files.hasData();
         var founders = firstPeers.contains(self) ? firstPeers : List.<Peer>of();
         var properties = properties(directory, timing, !isKnown && founders.size() == 1);
         var parameters = RaftTransportType.select(transport, properties);
@@ -83,7 +86,9 @@ final class RaftInstance implements AutoCloseable {
                 .setOption(isKnown ? StartupOption.RECOVER : StartupOption.FORMAT)
                 .build();
         start(server, directory);
-        machine.started(server.getDivision(GROUP).getRaftLog().getNextIndex());
+        var division = server.getDivision(GROUP);
+        info = division.getInfo();
+        machine.started(division.getRaftLog().getNextIndex());
         var own = new RaftService(server, machine::state);
         transport.deliverOwnTo(own);
         service = peerServer.offer(own);
@@ -151,6 +156,11 @@ final class RaftInstance implements AutoCloseable {
         RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, true);
         RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, 2);
         return properties;
+    }
+
+    /// The latest term that this member has seen, even if it could not save it. Also valid after [#close()].
+    long term() {
+        return info.getCurrentTerm();
     }
 
     /// Stops this member. This runs on another thread, because Ratis waits for the caller's thread while it closes, and

@@ -251,6 +251,25 @@ class ControlGroupTest {
         }
     }
 
+    /// If Ratis cannot write a vote, it still renames the empty temporary file.
+    @Test
+    @Tag("slow")
+    void memberContinuesAfterAFullDiskHasEmptiedItsVote() throws Exception {
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            var group = member.group;
+            Await.until("it leads", group::leads);
+            long term = group.term();
+
+            synchronized (group) { // keeps the periodic check from resuming it first
+                group.suspend();
+                Files.write(RaftDirectory.voteFile(group.directory().groupDirectory()), new byte[0]);
+            }
+
+            Await.until("it leads again", group::leads);
+            assertTrue(group.term() > term);
+        }
+    }
+
     @Test
     @Needs(Need.ROOT)
     void memberCommitsAgainAfterItsDiskWasFull() throws Exception {
