@@ -144,7 +144,7 @@ final class Route {
             return slots.isMaster() && (isRedirected || command.has(Flag.ASKING) || movesKeys(command, session));
         }
         return slots.isMovedAway(slot)
-                ? session.caller() == Caller.INTERNAL && !command.has(Flag.GROWS)
+                ? session.isLimitedToStaleKeys()
                 : slots.isMaster() && !slots.isOwnShard(slot) && movesKeys(command, session);
     }
 

@@ -6,6 +6,7 @@ import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerChannels;
@@ -130,14 +131,22 @@ public final class KeyMigrator implements AutoCloseable {
         /// See [ServingState#leadership()]; as it was when the migration began.
         final long leadership;
 
+        /// In a cluster, the slot of all keys.
+        final int slot;
+
+        /// Whether this node's shard owned the slot when the migration began.
+        final boolean wasOwnSlot;
+
         int done;
         boolean moved;
 
         @Nullable
         String error;
 
-        Progress(List<byte[]> keys, long leadership) {
-            this.leadership = leadership;
+        Progress(List<byte[]> keys, ServingState state) {
+            leadership = state.leadership();
+            slot = HashSlot.of(keys.getFirst());
+            wasOwnSlot = state.slots().isOwnShard(slot);
             items = keys.stream().map(Item::new).toList();
         }
     }
@@ -188,7 +197,7 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     private Outcome run(MigrateOptions wanted, InternalClient client) throws Refused, InterruptedException {
-        var progress = new Progress(wanted.keys(), dispatch.state().leadership());
+        var progress = new Progress(wanted.keys(), dispatch.state());
         var kept = idle.remove(wanted.target());
         if (kept != null) {
             idleHeap.release(MigrationTarget.HEAP_BYTES);
@@ -444,11 +453,12 @@ public final class KeyMigrator implements AutoCloseable {
         return error;
     }
 
-    /// Whether another master may have moved the same keys since the migration began. The other server then has the
-    /// only copies.
+    /// Whether another master or a migration of the whole slot may have moved the same keys since this migration
+    /// began. The other server may then have the only copies.
     private boolean mayBeReplaced(Progress progress) {
         var state = dispatch.state();
         return state.leadership() != progress.leadership
+                || (progress.wasOwnSlot && !state.slots().isServed(progress.slot))
                 || state.is(ServingState.FOLLOWER | ServingState.CUT_OFF | ServingState.NO_QUORUM);
     }
 

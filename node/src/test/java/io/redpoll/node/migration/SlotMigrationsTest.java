@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.util.internal.PlatformDependent;
+import io.redpoll.node.TestServers;
 import io.redpoll.node.command.BackgroundWork;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.Proposal;
@@ -90,6 +91,30 @@ class SlotMigrationsTest {
         cluster.beginToMove(SLOT);
         assertEquals("+OK", cluster.atTarget.ask("ASKING"));
         assertEquals("$one", cluster.atTarget.ask("GET {k}1"));
+    }
+
+    /// The other server may be the new owner of the slot, so its copy must stay.
+    @Test
+    void migrateFailsAndDeletesNothingIfItsSlotMovesMeanwhile() throws IOException {
+        cluster.atSource.ask("SET {k} v");
+        try (var other = TestServers.start();
+                var atOther = new RespClient(other.port());
+                var migrating = new RespClient(cluster.source.port())) {
+            assertEquals("+OK", atOther.ask("CLIENT PAUSE 600000 WRITE"));
+            migrating.send("MIGRATE 127.0.0.1 " + other.port() + " {k} 0 600000");
+            Await.until("the key is sent", () -> atOther.ask("INFO clients").contains("blocked_clients:1"));
+            migrateUntil("success");
+            Await.until(
+                    "the old copy is deleted",
+                    () -> cluster.atSource.ask("DBSIZE").equals(":0"));
+
+            assertEquals("+OK", atOther.ask("CLIENT UNPAUSE"));
+
+            var reply = migrating.read();
+            assertTrue(reply.startsWith("-"), reply);
+            assertEquals("$v", atOther.ask("GET {k}"));
+            assertEquals("$v", cluster.atTarget.ask("GET {k}"));
+        }
     }
 
     @Test
