@@ -9,6 +9,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.netty.util.ResourceLeakDetector;
+import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.testing.Need;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.TestAuthority;
@@ -20,6 +24,7 @@ import java.io.OutputStream;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -29,6 +34,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
@@ -227,14 +233,65 @@ class TlsStrangersTest {
                         server.client().getSocketFactory().createSocket(plain, "localhost", server.port(), false)) {
             assertEquals("+OK", new RespClient(encrypted).ask("UPGRADE"));
             encrypted.getOutputStream().write(startOfAWatchCall());
-            encrypted.shutdownOutput();
-            var record = Arrays.copyOf(new byte[] {23, 3, 3, 0x40, 0}, 5 + 0x4000);
 
-            assertThrows(IOException.class, () -> {
-                for (int i = 0; i < 4096; i++) {
-                    plain.getOutputStream().write(record);
-                }
-            });
+            assertBytesAfterCloseNotifyEnd(encrypted, plain);
+        }
+    }
+
+    @Test
+    void bytesAfterCloseNotifyEndAConnectionToTheHttpsPort() throws IOException {
+        int port = Ports.take();
+        try (var server = new TlsServer(directory, "--metrics-port", Integer.toString(port), "--metrics-tls", "yes");
+                var plain = new Socket(InetAddress.getLoopbackAddress(), port);
+                var encrypted = server.client().getSocketFactory().createSocket(plain, "localhost", port, false)) {
+            ((SSLSocket) encrypted).startHandshake();
+
+            assertBytesAfterCloseNotifyEnd(encrypted, plain);
+        }
+    }
+
+    @Test
+    void bytesAfterCloseNotifyEndAConnectionToAMaster() throws IOException {
+        try (var master = new ServerSocket(Ports.take(), 1, InetAddress.getLoopbackAddress());
+                var replica = new TlsServer(
+                        directory, "--tls-replication", "yes", "--replicaof", "127.0.0.1 " + master.getLocalPort());
+                var plain = master.accept();
+                var encrypted = replica.client().getSocketFactory().createSocket(plain, null, false)) {
+            ((SSLSocket) encrypted).startHandshake();
+
+            assertBytesAfterCloseNotifyEnd(encrypted, plain);
+        }
+    }
+
+    private static void assertBytesAfterCloseNotifyEnd(Socket encrypted, Socket plain) throws IOException {
+        encrypted.shutdownOutput();
+        var record = Arrays.copyOf(new byte[] {23, 3, 3, 0x40, 0}, 5 + 0x4000);
+        assertThrows(IOException.class, () -> {
+            for (int i = 0; i < 4096; i++) {
+                plain.getOutputStream().write(record);
+            }
+        });
+    }
+
+    /// The JDK would normalize the name, in quadratic time, and only then refuse it for its length.
+    @Test
+    @Needs(Need.PROCESS)
+    void serverNameIsNotParsed() throws IOException {
+        var authority = new TestAuthority(directory, "authority");
+        var own = authority.issue("server");
+        int port = Ports.take();
+        var directives =
+                "--tls-port %d --tls-auth-clients no --tls-ciphersuites TLS_AES_256_GCM_SHA384 --tls-cert-file %s --tls-key-file %s"
+                        .formatted(port, own.certificate(), own.key());
+        try (var _ = NodeProcess.limitedTo(256, directory, directives.split(" "));
+                var socket =
+                        (SSLSocket) authority.client(null).getSocketFactory().createSocket("127.0.0.1", port)) {
+            var parameters = socket.getSSLParameters();
+            parameters.setServerNames(
+                    List.of(new SNIServerName(0, "a".repeat(1000).getBytes(ISO_8859_1)) {}));
+            socket.setSSLParameters(parameters);
+
+            assertEquals("+PONG", new RespClient(socket).ask("PING"));
         }
     }
 
