@@ -151,6 +151,7 @@ class RedisStreamTest {
     @ParameterizedTest
     @ValueSource(strings = {"TRIMSLOTS RANGES 1 12000 13000", "CLUSTER FLUSHSLOT 12539"})
     void deletionOfSlotsCausesAFullResynchronization(String deletion) throws IOException {
+        assertEquals("+OK", ours.ask("CONFIG SET replica-on-master-data-loss refuse"));
         var link = master.nextLink().sendEmptyFile();
         link.send(command("INCR key"));
         awaitReply("$1", "GET key");
