@@ -12,6 +12,7 @@ import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// `cluster-auto-rebalance`: sentinels move slots to a new shard.
 @ExtendWith(ServersOfATest.class)
 @Needs(CLUSTER)
+@Rotates
 class AutoRebalanceTest {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final long KEYS = 2_000;

@@ -14,6 +14,7 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -48,6 +49,7 @@ class BackupTest {
     /// Each writer numbers its writes, which go to all shards in turn, and waits for each reply. So a consistent
     /// snapshot contains the first writes of each writer, without a gap.
     @Test
+    @Rotates
     void aBackupUnderLoadIsOfOneMomentWhateverItIsRestoredTo(LocalServers servers) throws Exception {
         var source = cluster(servers, 3);
         create(source);

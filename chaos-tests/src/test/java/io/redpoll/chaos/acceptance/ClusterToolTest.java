@@ -17,6 +17,7 @@ import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// and every key is on the node that serves it. `-Dcluster.tool=valkey-cli` runs the test with another program.
 @ExtendWith(ServersOfATest.class)
 @Needs({CLUSTER, REAL_SERVER})
+@Rotates
 class ClusterToolTest {
     private static final String TOOL = System.getProperty("cluster.tool", "redis-cli");
     private static final Duration STEP = Duration.ofMinutes(4);

@@ -21,6 +21,7 @@ import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,7 @@ import org.openqa.selenium.Keys;
 /// The pages of the console that send and show commands, and change elements.
 @ExtendWith({ConsoleBrowser.class, SharedCluster.class})
 @Needs(BROWSER)
+@Rotates
 class ConsoleCommandsTest {
     /// Sends a command to the master of its key, which is the second word.
     private static String ask(ClusterUnderTest cluster, String... words) throws IOException {

@@ -21,6 +21,7 @@ import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ import org.openqa.selenium.WebElement;
 /// The operations of the console, and the pages that need a cluster without the keys of other tests.
 @ExtendWith(ConsoleBrowser.class)
 @Needs(BROWSER)
+@Rotates
 class ConsoleOperationsTest {
     @SuppressWarnings("NullAway.Init") // before all tests
     private static LocalProcesses cluster;

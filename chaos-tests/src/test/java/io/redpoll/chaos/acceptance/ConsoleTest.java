@@ -27,6 +27,7 @@ import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -282,6 +283,7 @@ class ConsoleTest {
 
     /// A process that is stopped keeps its connections, as a machine without power does.
     @Test
+    @Rotates
     void aSilentNodeDelaysNoPage(LocalProcesses cluster) throws Exception {
         openWithoutHistory(cluster);
         awaitText("The cluster is healthy");
@@ -321,6 +323,7 @@ class ConsoleTest {
     }
 
     @Test
+    @Rotates
     void aFailoverIsSeenLive(ClusterUnderTest cluster) throws Exception {
         openWithoutHistory(cluster);
         awaitText("The cluster is healthy");

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.chaos.cluster.Installation;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 /// The steps in docs/migrating.md from Redis with Redis Sentinel to Redpoll. Only the programs change: they get the
 /// files as Redis has left them, and one client runs all the time.
 @Needs({CLUSTER, REAL_SERVER, OTHER_PROGRAMS, ROOT})
+@Rotates
 class MoveFromRedisTest {
     private static final List<Integer> HOSTS = List.of(0, 1, 2);
     private static final String NODE = "exec redis-server redis.conf";

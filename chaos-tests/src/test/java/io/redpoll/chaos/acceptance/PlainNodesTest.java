@@ -13,6 +13,7 @@ import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,6 +73,7 @@ class PlainNodesTest {
     }
 
     @Test
+    @Rotates
     void clusterSurvivesItsFirstNodeAsSoonAsRedisCliHasCreatedIt(LocalServers servers) throws Exception {
         var nodes = startNodes(servers, 6);
         var create = new ArrayList<>(List.of("create", "--cluster-replicas", "1", "--cluster-yes"));

@@ -16,6 +16,7 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Tier;
 import java.io.EOFException;
 import java.io.IOException;
@@ -173,6 +174,7 @@ class SentinelClientsTest {
     /// In strict mode, no master leads again before the sentinels have elected it.
     @ParameterizedTest(name = "after a failover: {0}, sentinels without their data: {1}")
     @CsvSource({"false, false", "false, true", "true, true"})
+    @Rotates
     void strictNodesHaveAMasterAfterAllServersWereRestarted(
             boolean isAfterFailover, boolean areSentinelsNew, LocalServers servers) throws Exception {
         var master = start(servers, 1000, "--replication-mode", "strict");

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.chaos.cluster.Chart;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /// The shell scripts in the pods of the Helm chart, which run in containers of the image under test.
 @Needs(DOCKER)
+@Rotates
 class ChartScriptsTest {
     private static final String PASSWORD = "secret";
     private static final String NETWORK = "redpoll-test-chart";

@@ -82,6 +82,7 @@ class ComposeTest {
     }
 
     @Test
+    @Rotates
     void aNodeForProductionKeepsItsDataWhenItIsKilled() throws Exception {
         use("production.yaml");
         up();
@@ -141,6 +142,7 @@ class ComposeTest {
 
     /// Uses the Prometheus that is installed on this machine, because CI has no access to a registry.
     @Test
+    @Rotates
     void prometheusReadsTheMetricsOfTheContainers() throws Exception {
         var program = Programs.find("prometheus");
         use(List.of("single.yaml", "monitoring.yaml"), Map.of("redis", "ports: !reset []", "prometheus", """

@@ -10,6 +10,7 @@ import io.redpoll.chaos.history.AppendHistory;
 import io.redpoll.chaos.history.AppendHistory.Append;
 import io.redpoll.chaos.history.Outcome;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Rotation;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Containers are killed while clients write: a single node, a whole shard, or all nodes. They restart with the data on
 /// their disks.
 @Needs(DOCKER)
+@Rotates
 class KilledContainersTest {
     private static final int ROUNDS =
             Integer.getInteger("container.rounds", Tier.current().pick(0, 3, 30));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// A node with the memory limit of a small container stays below it, keeps its data, and accepts writes afterwards.
 @Needs(PROCESS)
+@Rotates
 class LimitedProcessTest {
     private static final int LIMIT_MIB = 256;
 

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// The writes that a master accepts in a small container also fit on its replica, and at a restart.
 @Needs(PROCESS)
+@Rotates
 class LimitedReplayTest {
     private static final int LIMIT_MIB = 256;
     private static final String TOO_LARGE_WRITE = "*4\r\n$8\r\nSETRANGE\r\n$1\r\nk\r\n$9\r\n300000000\r\n$1\r\nx\r\n";

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Short commands that ask for much memory, sent to a node with the default heap. After each attack, the node must
 /// still have its data and accept writes.
 @Needs(PROCESS)
+@Rotates
 class MemoryAttacksTest {
 
     private static final long MAXMEMORY = 100 << 20;

@@ -17,6 +17,7 @@ import io.redpoll.proto.rpc.LeaderMessage;
 import io.redpoll.proto.rpc.Welcome;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A replica hangs up on a master that sends nonsense, and can still start from its files.
+@Rotates
 class HostileMasterTest {
     private static final long START = 1000;
 
