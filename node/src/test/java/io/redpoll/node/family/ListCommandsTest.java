@@ -159,6 +159,15 @@ class ListCommandsTest {
                 """);
     }
 
+    /// Redis 7.0 accepts this count, but replicas with Redis 8 or Valkey 9 would skip the command.
+    @Test
+    void lremRefusesTheLowestCount() {
+        transcriptOfOurs("""
+                > LREM l -9223372036854775808 1
+                < -ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807
+                """);
+    }
+
     @Test
     void lrangeAndLtrimTakeIndexesBeyondTheEnds() {
         transcript("""
