@@ -1,5 +1,6 @@
 package io.redpoll.node.migration;
 
+import com.google.common.collect.Lists;
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.DispatchContext;
@@ -102,7 +103,7 @@ public final class KeyMigrator implements AutoCloseable {
 
         long ttlMs;
 
-        /// Whether the other server has a copy.
+        /// Whether the other server has a copy, and the key has not finished moving.
         boolean accepted;
 
         /// Whether the other server may have a copy although it has not said so: its reply is missing, or the
@@ -288,27 +289,21 @@ public final class KeyMigrator implements AutoCloseable {
                     && begin(wanted, progress.items.get(end))) {
                 bytes = look(client, wanted, progress.items.get(end++), bytes);
             }
-            var left = progress.items.subList(progress.done, end);
-            for (int attempt = 1; ; attempt++) {
-                progress.moved |= left.stream().anyMatch(item -> item.payload != null);
-                var refused = send(wanted, target, left, progress);
-                progress.error = progress.error == null ? refused : progress.error;
-                left = left.stream().filter(item -> item.accepted).toList();
-                if (wanted.copy() || left.isEmpty() || delete(client, wanted, left)) {
-                    break;
-                }
-                if (mayBeReplaced(progress)) { // another attempt could overwrite newer values
-                    throw new Refused("TRYAGAIN The master may have changed during the migration");
-                }
-                if (attempt == ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
-                    deleteCopies(target, left, progress);
+            var group = progress.items.subList(progress.done, end);
+            var changed = trySend(wanted, client, target, group, progress);
+            for (int attempt = 2; !changed.isEmpty(); attempt++) {
+                group.forEach(Item::release);
+                if (attempt > ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
+                    deleteCopies(target, changed, progress);
                     throw new SocketTimeoutException("the keys change faster than they can be sent");
                 }
-                progress.items.subList(progress.done, end).forEach(Item::release);
-                bytes = 0;
-                for (var item : left) {
-                    dispatch.keysInTransit().freeze(wanted.database(), item.key);
-                    bytes = look(client, wanted, item, bytes);
+                // Frozen keys still expire, and one of them would fail each transaction that has all of them.
+                var parts = Lists.partition(changed, attempt == 2 ? changed.size() : 1);
+                changed = new ArrayList<>();
+                for (var part : parts) {
+                    lookAgain(client, wanted, part);
+                    changed.addAll(trySend(wanted, client, target, part, progress));
+                    part.forEach(Item::release);
                 }
             }
             isComplete = true;
@@ -331,6 +326,37 @@ public final class KeyMigrator implements AutoCloseable {
             }
         }
         progress.done = end;
+    }
+
+    /// Sends watched keys, and deletes them here if none of them has changed.
+    ///
+    /// @return the keys that must be sent again
+    private List<Item> trySend(
+            MigrateOptions wanted, InternalClient client, MigrationTarget target, List<Item> items, Progress progress)
+            throws IOException, Refused, InterruptedException {
+        progress.moved |= items.stream().anyMatch(item -> item.payload != null);
+        var refused = send(wanted, target, items, progress);
+        progress.error = progress.error == null ? refused : progress.error;
+        var sent = items.stream().filter(item -> item.accepted).toList();
+        if (wanted.copy() || sent.isEmpty() || delete(client, wanted, sent)) {
+            sent.forEach(item -> item.accepted = false); // these copies must stay, whatever fails later
+            return List.of();
+        }
+        if (mayBeReplaced(progress)) { // another attempt could overwrite newer values
+            throw new Refused("TRYAGAIN The master may have changed during the migration");
+        }
+        return sent;
+    }
+
+    /// Holds back the writes to some keys, and then watches and reads only these keys.
+    private void lookAgain(InternalClient client, MigrateOptions wanted, List<Item> items)
+            throws Refused, InterruptedException {
+        ask(client, wanted.database(), UNWATCH);
+        long bytes = 0;
+        for (var item : items) {
+            dispatch.keysInTransit().freeze(wanted.database(), item.key);
+            bytes = look(client, wanted, item, bytes);
+        }
     }
 
     /// Waits while another MIGRATE is sending the first key of this group. This cannot deadlock, because no other key

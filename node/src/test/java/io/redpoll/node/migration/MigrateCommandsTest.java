@@ -159,6 +159,31 @@ class MigrateCommandsTest {
         assertEquals("[$stays, $v]", there.ask("HGETALL k"));
     }
 
+    /// One more key expires before each reply of the other server.
+    @Test
+    void keysMoveAlthoughOthersKeepExpiring() throws IOException {
+        var keys = IntStream.range(0, 12).mapToObj(Integer::toString).toList();
+        long nowMs = System.currentTimeMillis();
+        here.ask("SET k stays");
+        for (int i = 0; i < keys.size(); i++) {
+            here.ask("SET " + i + " v PXAT " + (nowMs + 200 + 100 * i));
+        }
+        try (var observer = new RespClient(node.port());
+                var relay = new Relay(other.port(), () -> {
+                    var any = "EXISTS " + String.join(" ", keys);
+                    var count = observer.ask(any);
+                    Await.until(
+                            "a key expires",
+                            () -> count.equals(":0") || !observer.ask(any).equals(count));
+                })) {
+            var migrate = "MIGRATE 127.0.0.1 %d \"\" 0 60000 AUTH secret KEYS k %s";
+            assertEquals("+OK", here.ask(migrate.formatted(relay.port(), String.join(" ", keys))));
+        }
+
+        assertEquals("$stays", there.ask("GET k"));
+        assertEquals(":0", here.ask("EXISTS k"));
+    }
+
     @Test
     void thousandsOfKeysMoveWithOneCommand() throws IOException {
         var keys = IntStream.range(0, 3_000).mapToObj(Integer::toString).toList();
