@@ -174,8 +174,9 @@ final class RdbPartLoader implements AutoCloseable {
 
     private void attribute(int code, RdbReader reader) throws RdbException {
         switch (code) {
-            case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(0, reader.littleEndian());
-            case RdbOpcode.EXPIRES_SECONDS -> expiresAtMs = Math.max(0, reader.littleEndianInt() * 1000L);
+            case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(Access.BEFORE_ALL + 1, reader.littleEndian());
+            case RdbOpcode.EXPIRES_SECONDS ->
+                expiresAtMs = Math.max(Access.BEFORE_ALL + 1, reader.littleEndianInt() * 1000L);
             case RdbOpcode.IDLE -> idleSeconds = reader.count();
             default -> frequency = reader.oneByte();
         }

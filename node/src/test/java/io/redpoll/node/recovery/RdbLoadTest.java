@@ -197,6 +197,16 @@ class RdbLoadTest {
         assertEquals(5, load(out.toByteArray(), true));
     }
 
+    /// A replay would otherwise find the key expired.
+    @Test
+    void expiryTimeZeroIsAfterTheTimeOfAReplay() throws IOException {
+        load(bytes("REDIS0003", 0xfe, 0, 0xfd, 0, 0, 0, 0, 1, 1, "l", 1, 1, "v", 0xff), false, keyspace, false);
+
+        var access = keyspace.access();
+        access.begin(0, Access.BEFORE_ALL);
+        assertTrue(access.keys().exists(Slice.of("l")));
+    }
+
     @Test
     void emptyCollectionsAreLeftOutWithOneLineInTheLog() throws IOException {
         LOG.setLevel(null);
@@ -256,6 +266,10 @@ class RdbLoadTest {
     }
 
     private static void load(byte[] file, boolean checksums, Keyspace into) throws IOException {
+        load(file, checksums, into, true);
+    }
+
+    private static void load(byte[] file, boolean checksums, Keyspace into, boolean dropsExpired) throws IOException {
         try (var arena = Arena.ofConfined()) {
             long address = arena.allocate(Math.max(1, file.length)).address();
             Memory.copy(file, 0, address, file.length);
@@ -265,7 +279,7 @@ class RdbLoadTest {
                             file.length,
                             into,
                             NOW_MS,
-                            true,
+                            dropsExpired,
                             checksums,
                             new LoadProgress(NOW_MS, file.length))
                     .run(_ -> {});
