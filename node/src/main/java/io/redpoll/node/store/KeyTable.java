@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// [SegmentedHashTable] explains how segments grow.
 final class KeyTable {
+    /// The record of a longer key does not shrink. Otherwise one command could copy the key for each of its elements.
+    private static final int COPIED_KEY_BYTES_MAX = 4 << 10;
+
     private final Access access;
     private final Keyspace keyspace;
     private final SlabCache cache;
@@ -240,13 +243,16 @@ final class KeyTable {
             KeyRecord.setValueLength(record, valueLength);
             return record;
         }
-        boolean spare = growing && valueLength > KeyRecord.VALUE_LENGTH_SHORT_MAX;
+        boolean grows = growing && valueLength > KeyRecord.VALUE_LENGTH_SHORT_MAX;
+        boolean spare = grows || keyLength > COPIED_KEY_BYTES_MAX;
         options = KeyRecord.options(keyLength, valueLength, expires, spare);
         bytes = KeyRecord.bytes(options, keyLength, valueLength);
-        if (spare) {
+        if (grows) {
             // The capacity depends only on the length, so that a replay never gets more than its master had.
             long step = Long.highestOneBit(bytes) >>> 1;
             bytes = Math.ceilDiv(bytes, step) * step;
+        } else if (spare) {
+            bytes = SizeClass.round(bytes);
         }
         long written = cache.allocate(bytes);
         KeyRecord.write(

@@ -43,6 +43,28 @@ class HashesTest {
         });
     }
 
+    /// The two values need records of different size classes.
+    @Test
+    void longKeyIsNotCopiedWhenItsValueShrinks() {
+        var key = "k".repeat(8192 - 50);
+        put(key, "f", "v".repeat(60));
+        long address = addressOfFirstField(key);
+
+        put(key, "f", "");
+
+        assertEquals(address, addressOfFirstField(key));
+        assertEquals(Map.of("f", ""), content(key));
+    }
+
+    private long addressOfFirstField(String key) {
+        return store.with(key, slice -> {
+            hashes.open(slice);
+            var all = hashes.elements();
+            all.next();
+            return all.name().address();
+        });
+    }
+
     /// Reads the hash by iteration, and checks that single lookups and a scan agree.
     private Map<String, String> content(String key) {
         return store.with(key, slice -> {
