@@ -122,10 +122,8 @@ final class NamedBlocks {
     /// @return the list; 0 if it is empty now
     static long remove(SlabCache cache, long list, long block) {
         int count = count(list);
-        int index = 0;
-        while (at(list, index) != block) {
-            index++;
-        }
+        int index = search(list, name(block, new Slice()));
+        assert at(list, index) == block;
         if (count == 1) {
             freeList(cache, list);
             return 0;

@@ -73,9 +73,9 @@ public final class ProducerIds {
         for (int i = 0; i < CLEANED_WITH_EACH; i++) {
             cleanNext(block, of);
         }
-        if (streams.isReplaying()) {
-            clean(block, of, 0); // the master may have done so later, and its order of cleaning is in no snapshot
-        }
+        // A load adds producers at the end of the list, where a removal is cheap. And a master's order of cleaning is
+        // in no snapshot, so a replay must not rely on it.
+        clean(block, of, 0);
     }
 
     /// Removes the id with this name and the id that refers to this entry, if they exist. A replayed command may repeat

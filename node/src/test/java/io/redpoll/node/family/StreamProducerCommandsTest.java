@@ -3,6 +3,7 @@ package io.redpoll.node.family;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
@@ -114,6 +115,17 @@ class StreamProducerCommandsTest {
                 > XIDMPRECORD s p a 1-1
                 < +OK
                 """);
+    }
+
+    /// In a RESTORE, a later removal would move all producers that were added since.
+    @Test
+    void producerWithAnExpiredIdIsForgottenAtOnce() throws IOException {
+        try (var node = TestServers.start();
+                var peer = new RespClient(node.port())) {
+            peer.ask("XADD s 1-1 f v");
+            assertEquals("+OK", peer.ask("XIDMPRECORD s p a 1-1"));
+            assertTrue(peer.ask("XINFO STREAM s").contains("$pids-tracked, :0"));
+        }
     }
 
     @ParameterizedTest
