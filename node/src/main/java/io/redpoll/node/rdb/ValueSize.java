@@ -6,7 +6,7 @@ import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.IntFunction;
 
-/// Estimates the memory that a value takes in the store, which may be many times its size in RDB.
+/// Estimates the most memory that a value takes in the store, which may be many times its size in RDB.
 public final class ValueSize implements RdbSink {
     /// The encoding and the back length of an entry in a listpack.
     private static final int PACKED_BYTES = 2;
@@ -23,12 +23,16 @@ public final class ValueSize implements RdbSink {
     /// A group, a consumer, a pending entry or a producer's id, with its entries in lists and trees.
     private static final int STREAM_BLOCK_BYTES = 128;
 
-    /// The flags, the id and the counters of an entry in a stream.
-    private static final int ENTRY_BYTES = 12;
+    /// The flags and the counters of an entry in a stream, and an id that is far from the first of its chunk.
+    private static final int ENTRY_BYTES = 28;
 
     private final int listElementBytes;
     private final long streamEntryBytes;
+    private long stringBytes;
+
+    /// The blocks of a collection, each of which the allocator rounds up by at most an eighth.
     private long bytes;
+
     private int entryWordsMax;
 
     public ValueSize(EncodingConfig limits) {
@@ -41,7 +45,7 @@ public final class ValueSize implements RdbSink {
     }
 
     public long bytes() {
-        return bytes;
+        return stringBytes + bytes + bytes / 8;
     }
 
     /// The most names and values in one entry of a stream.
@@ -51,7 +55,7 @@ public final class ValueSize implements RdbSink {
 
     @Override
     public void string(Slice value) {
-        bytes += value.length();
+        stringBytes = value.length();
     }
 
     @Override
