@@ -37,6 +37,7 @@ public final class HyperLogLogCommands implements Family {
     void pfadd(Call call) {
         var sketches = call.hyperLogLogs();
         sketches.open(call.at(1));
+        call.expect(sketches.stepsToRaise(call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
             sketches.add(call.at(i));
         }
@@ -81,6 +82,8 @@ public final class HyperLogLogCommands implements Family {
         for (int i = 1; i < call.count(); i++) {
             sketches.gather(call.at(i), true);
         }
+        sketches.open(call.at(1));
+        call.expect(sketches.stepsToMerge());
         sketches.merge(call.at(1));
         call.reply().ok();
     }

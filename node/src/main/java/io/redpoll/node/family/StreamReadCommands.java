@@ -312,7 +312,7 @@ public final class StreamReadCommands implements Family {
                     continue;
                 }
                 if (isClaim()) {
-                    call.expect(group.pendingCount() / PENDING_IN_A_STEP);
+                    call.expect(group.pendingCount() / PENDING_IN_A_STEP + group.pendingCount() * stream.lookupSteps());
                 }
                 if (after[i] == null && isClaim() && IdleEntries.isAny(stream, group, minIdleMs)) {
                     steps += group.pendingCount() / PENDING_IN_A_STEP

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// Every method needs the locks of the keys' slots. They throw a [WrongTypeException] if a key has another type, and an
 /// [InvalidHyperLogLogException] if the string is not a valid HyperLogLog; nothing was changed then.
 public final class HyperLogLogs {
+    private static final int CODES_SKIPPED_IN_A_STEP = 150;
+
     private final Access access;
     private final KeyTable table;
     private final Strings strings;
@@ -40,8 +42,8 @@ public final class HyperLogLogs {
                 : string;
     }
 
-    /// Begins to add elements to a key, which is created if needed. The caller must call only [#add(Slice)] until it
-    /// calls [#close(Slice)].
+    /// Begins to add elements to a key, which is created if needed. The caller must use no other key until it calls
+    /// [#close(Slice)] or [#merge(Slice)].
     public void open(Slice key) {
         long record = strings.claim(key);
         isChanged = record == 0;
@@ -51,6 +53,16 @@ public final class HyperLogLogs {
         }
         requireSketch(record);
         sketch.open(KeyRecord.valueAddress(record), KeyRecord.valueLength(record), bytesMax());
+    }
+
+    /// The most work, in units of 100 ns, of raising so many registers of the open key. In a sparse sketch, each
+    /// search for a register starts at the first code.
+    public long stepsToRaise(long count) {
+        if (HyperLogLogSketch.isDense(sketch.address())) {
+            return 0;
+        }
+        long grownBytes = Math.min(sketch.length() + 3 * count, bytesMax());
+        return count * Math.max(sketch.length(), grownBytes) / CODES_SKIPPED_IN_A_STEP;
     }
 
     /// Adds an element to the open key.
@@ -139,17 +151,25 @@ public final class HyperLogLogs {
 
     /// The estimated number of elements of the union.
     public long countUnion() {
+        return Cardinality.of(histogramOfUnion());
+    }
+
+    private int[] histogramOfUnion() {
         Arrays.fill(histogram, 0);
         for (int i = 0; i < HyperLogLogSketch.REGISTERS; i++) {
             histogram[Memory.getByte(registers + i)]++;
         }
-        return Cardinality.of(histogram);
+        return histogram;
     }
 
-    /// Merges the union into a key, which is created if needed. If the key exists, it must have been added to the
-    /// union. The result is dense if any key of the union is dense.
+    /// Like [#stepsToRaise(long)], for [#merge(Slice)].
+    public long stepsToMerge() {
+        return isDense ? 0 : stepsToRaise(HyperLogLogSketch.REGISTERS - histogramOfUnion()[0]);
+    }
+
+    /// Merges the union into the open key, and stores it. If the key exists, it must have been added to the union. The
+    /// result is dense if any key of the union is dense.
     public void merge(Slice key) {
-        open(key);
         if (isDense) {
             sketch.toDense();
         }

@@ -22,6 +22,7 @@ import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.ConfigCommands;
 import io.redpoll.node.family.HashCommands;
 import io.redpoll.node.family.HashExpiryCommands;
+import io.redpoll.node.family.HyperLogLogCommands;
 import io.redpoll.node.family.ListCommands;
 import io.redpoll.node.family.ScanCommands;
 import io.redpoll.node.family.SortCommands;
@@ -97,6 +98,7 @@ class UnderestimatedWorkTest {
                 new StringCommands(() -> 512 << 20),
                 new HashCommands(),
                 new HashExpiryCommands(),
+                new HyperLogLogCommands(),
                 new ListCommands(),
                 new BlockingListCommands(),
                 new ScanCommands(),
@@ -221,6 +223,33 @@ class UnderestimatedWorkTest {
         List.of("MULTI", lookups, "EXEC").forEach(client::ask);
 
         assertTrue(client.hasHandedOff());
+    }
+
+    @Test
+    void claimOfDeletedEntriesBehindAWideEntryMovesToAWorker() {
+        apply("XADD s 1-1" + " a b".repeat(5_000));
+        apply("XGROUP CREATE s g 1-1");
+        var client = loop.client(dispatch);
+        for (int i = 2; i < 200; i++) {
+            List.of("XADD s 1-" + i + " a b", "XREADGROUP GROUP g c STREAMS s >", "XDEL s 1-" + i)
+                    .forEach(client::ask);
+        }
+        client.allowWorkers();
+
+        assertEquals("", client.ask("XREADGROUP GROUP g c COUNT 1 CLAIM 0 STREAMS s >"));
+        assertFalse(client.awaitReply().startsWith("-"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PFMERGE k, +OK", "PFADD k MANY, :0"})
+    void searchInALongSparseSketchMovesToAWorker(String command, String reply) {
+        var many = IntStream.range(0, 1200).mapToObj(Integer::toString).collect(Collectors.joining(" "));
+        apply("PFADD k " + many);
+        var client = loop.client(dispatch);
+        client.allowWorkers();
+
+        assertEquals("", client.ask(command.replace("MANY", many)));
+        assertEquals(reply, client.awaitReply());
     }
 
     @ParameterizedTest
