@@ -113,7 +113,7 @@ final class TlsHandshakes {
         });
         var turn = hellos.computeIfAbsent(channel.eventLoop(), ClientHelloQueue::new)
                 .newHandler();
-        channel.pipeline().addLast(limit, turn, encryption, new Handshake());
+        channel.pipeline().addLast(limit, turn, new ReadBufferRelease(), encryption, new Handshake());
     }
 
     private static boolean isNative(SslHandler encryption) {

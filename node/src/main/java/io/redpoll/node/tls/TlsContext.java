@@ -257,7 +257,7 @@ public final class TlsContext implements AutoCloseable {
         handler.setCumulator((allocator, kept, received) -> {
             if (engine.isInboundDone()) {
                 received.release();
-                return kept;
+                return kept.skipBytes(kept.readableBytes());
             }
             if (kept.isReadable() || handshake.isDone()) {
                 return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, kept, received);

@@ -30,9 +30,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TlsHandshakesTest {
     private static final int FULL_BYTES = 1 << 20;
@@ -119,16 +122,8 @@ class TlsHandshakesTest {
         var server = new EmbeddedChannel();
         handshakes.accept(server);
         var engine = new WeakReference<>(server.pipeline().get(SslHandler.class).engine());
-        var encryption = SslContextBuilder.forClient()
-                .sslProvider(SslProvider.JDK)
-                .trustManager(InsecureTrustManagerFactory.INSTANCE)
-                .endpointIdentificationAlgorithm("")
-                .build()
-                .newHandler(server.alloc());
-        var client = new EmbeddedChannel(encryption);
-        server.writeInbound(output(client));
-        client.writeInbound(output(server));
-        server.writeInbound(output(client));
+        var client = connectTo(server);
+        var encryption = client.pipeline().get(SslHandler.class);
         for (int i = 0; i < 200; i++) {
             encryption.engine().beginHandshake();
             client.writeAndFlush(Unpooled.wrappedBuffer(new byte[0]));
@@ -140,6 +135,37 @@ class TlsHandshakesTest {
         }));
         assertFalse(server.isOpen());
         assertNull(server.readInbound(), "the remaining records are not passed on as data");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', false", "'', true", "TLS_AES_128_GCM_SHA256, false", "TLS_AES_128_GCM_SHA256, true"})
+    void invalidRecordsKeepNoReadBuffer(String suites, boolean isAfterCloseNotify) throws Exception {
+        configure("--tls-ciphersuites", suites);
+        var server = new EmbeddedChannel();
+        handshakes.accept(server);
+        var client = connectTo(server);
+        if (isAfterCloseNotify) {
+            client.pipeline().get(SslHandler.class).closeOutbound();
+        }
+        var received = Unpooled.directBuffer(64 << 10).writeBytes(output(client));
+        for (int i = 0; i < 50; i++) {
+            received.writeByte(23).writeShort(0x0303).writeShort(1000).writeZero(1000);
+        }
+
+        assertTrue(holdsAfterRead(server, received, () -> received.refCnt() == 0));
+    }
+
+    private static EmbeddedChannel connectTo(EmbeddedChannel server) throws SSLException {
+        var client = new EmbeddedChannel(SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                .endpointIdentificationAlgorithm("")
+                .build()
+                .newHandler(server.alloc()));
+        server.writeInbound(output(client));
+        client.writeInbound(output(server));
+        server.writeInbound(output(client));
+        return client;
     }
 
     /// Checks a condition before the tasks of the loop run, which is when a real loop reads from other connections.
