@@ -57,6 +57,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// It has probably left then: only a reply can tell.
     private static final long HALF_CLOSED_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
+    /// The limit for what is read while the event loop is handed off. That is at most two reads, but epoll keeps
+    /// reporting a connection that was reset.
+    private static final int POSTPONED_BYTES_MAX = 2 << 20;
+
+    /// The approximate heap of one postponed read, which with TLS may be a record of one byte.
+    private static final int POSTPONED_READ_BYTES = 200;
+
     private static final int NAME_BYTES_LOGGED_MAX = 100;
 
     private static final String PROTECTED =
@@ -122,6 +129,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// session and the buffers; null at other times.
     private @Nullable List<Runnable> postponed;
 
+    private int postponedBytes;
     private boolean counted;
     private boolean isGone;
 
@@ -227,12 +235,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
+        var received = (ByteBuf) message;
         if (postponed != null) {
             channel.config().setAutoRead(false);
-            postponed.add(() -> channelRead(context, message));
+            postponedBytes += POSTPONED_READ_BYTES + received.readableBytes();
+            if (postponedBytes > POSTPONED_BYTES_MAX) {
+                received.release();
+                SocketBuffers.close(channel);
+            } else {
+                postponed.add(() -> channelRead(context, message));
+            }
             return;
         }
-        var received = (ByteBuf) message;
+        postponedBytes = 0;
         int readBytes = received.readableBytes();
         bytesReceived += readBytes;
         sessions.received(readBytes);
@@ -271,6 +286,18 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         isTurnOpen = false;
+        closeIfPeerHasLeft();
+    }
+
+    /// A blocked client is not read, so the end of its input may never be reached.
+    private void closeIfPeerHasLeft() {
+        if (postponed == null
+                && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads
+                && reads.hasPeerClosed()
+                && needsOpenInput()) {
+            flushDeferred();
+            SocketBuffers.close(channel);
+        }
     }
 
     /// The size of a transaction's queued commands, which count like requests that have not run yet.
@@ -721,6 +748,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (!session.isWaiting() && mayRunRequests()) {
             channel.config().setAutoRead(true);
         }
+        closeIfPeerHasLeft();
     }
 
     /// Sends the replies of a client that has closed its half of the connection, and closes it after the last one.

@@ -2,6 +2,8 @@ package io.redpoll.node.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelConfig;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 
 /// Lets all connections of an event loop share one read buffer: the requests of each read are run before the next read
@@ -10,6 +12,9 @@ import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 /// Each read event reads once, up to [#BYTES]. If a client has sent more, the rest is read after the other clients were
 /// served. A client that sends large arguments gets a larger buffer, so that most of them need no copy. One object
 /// for each connection.
+///
+/// After a client has closed its half of the connection, epoll's channel would read all that the kernel has, whatever
+/// `autoRead` says. So a second read of an event gets an empty buffer, and looks like one that would block.
 final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     static final int BYTES = 64 * 1024;
 
@@ -20,6 +25,7 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
             ThreadLocal.withInitial(() -> new ReusedBuffer(LARGE_BYTES, LARGE_BYTES));
 
     private boolean isLarge;
+    private boolean hasPeerClosed;
 
     LoopReadBuffer() {
         maxMessagesPerRead(1);
@@ -33,10 +39,23 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
         isLarge = argumentBytes > BYTES / 2 || (isLarge && readBytes > BYTES / 2);
     }
 
+    /// Whether the client is known to have closed its half of the connection, although its last bytes may be unread.
+    boolean hasPeerClosed() {
+        return hasPeerClosed;
+    }
+
     @Override
     @SuppressWarnings("deprecation") // deprecated, but still used by Netty's own interface
     public Handle newHandle() {
         return new MaxMessageHandle() {
+            private int readCount;
+
+            @Override
+            public void reset(ChannelConfig config) {
+                super.reset(config);
+                readCount = 0;
+            }
+
             @Override
             public int guess() {
                 return isLarge ? LARGE_BYTES : BYTES;
@@ -44,7 +63,17 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
 
             @Override
             public ByteBuf allocate(ByteBufAllocator allocator) {
+                if (++readCount > 1) {
+                    hasPeerClosed = true;
+                    return Unpooled.EMPTY_BUFFER;
+                }
                 return (isLarge ? LARGE_OF_LOOP : OF_LOOP).get().lend(allocator);
+            }
+
+            /// Netty reports a read into an empty buffer as the end of the input.
+            @Override
+            public void lastBytesRead(int bytes) {
+                super.lastBytesRead(readCount > 1 ? 0 : bytes);
             }
         };
     }

@@ -63,6 +63,23 @@ class HalfCloseTest {
         }
     }
 
+    /// The node does not read the rest of the pipeline while the client is blocked.
+    @Test
+    void blockedClientWithUnreadRequestsTakesNoElement() throws IOException {
+        try (var node = TestServers.start();
+                var other = new RespClient(node.port())) {
+            try (var socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+                socket.getOutputStream().write("BLPOP list 0\r\n".getBytes(US_ASCII));
+                Await.info(other, "clients", "blocked_clients:1");
+                socket.getOutputStream().write("PING\r\n".repeat(100).getBytes(US_ASCII));
+            }
+
+            Await.info(other, "clients", "blocked_clients:0");
+            assertEquals(":1", other.ask("RPUSH list element"));
+            assertEquals(":1", other.ask("LLEN list"));
+        }
+    }
+
     @Test
     void incompleteRequestIsDropped() throws IOException {
         assertEquals("+PONG\r\n", sendAndClose(TestServers.nodePort(), "PING\r\n*1\r\n$4\r\nPI"));
