@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import com.google.common.util.concurrent.Futures;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.NodeAnnouncement;
@@ -12,6 +13,7 @@ import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.proto.rpc.TakeOverRequest;
 import java.io.IOException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.logging.Level;
@@ -29,6 +31,7 @@ final class Failover {
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long CALL_SECONDS = 5;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final String ABORTED = "FAILOVER was aborted: no replica was promoted";
 
     /// The state of a failover, with Redis's names for INFO.
     enum State {
@@ -66,21 +69,15 @@ final class Failover {
 
     /// Begins a failover in the background.
     ///
-    /// @param followed called when this node follows the new master
     /// @return false if one is in progress
-    synchronized boolean begin(FailoverOptions wanted, FollowedListener followed) {
+    synchronized boolean begin(FailoverOptions wanted) {
         if (state != State.NO_FAILOVER) {
             return false;
         }
         aborted = false;
         state = State.WAITING_FOR_SYNC;
-        Thread.ofVirtual().name("failover").start(() -> run(wanted, followed));
+        Thread.ofVirtual().name("failover").start(() -> run(wanted));
         return true;
-    }
-
-    /// Notified of the master that this node follows now.
-    interface FollowedListener {
-        void follows(String host, int port);
     }
 
     /// Cancels the failover in progress, unless the replica already leads.
@@ -94,7 +91,7 @@ final class Failover {
         return true;
     }
 
-    private void run(FailoverOptions wanted, FollowedListener followed) {
+    private void run(FailoverOptions wanted) {
         try {
             var successor = awaitSuccessor(wanted);
             if (successor == null) {
@@ -102,7 +99,7 @@ final class Failover {
                 return;
             }
             state = State.IN_PROGRESS;
-            handOver(successor, followed);
+            handOver(successor);
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "The failover failed", e);
             member.resumeWrites();
@@ -142,7 +139,7 @@ final class Failover {
             }
             member.data().time().parkNs(this, LOOK_NS);
         }
-        LOG.log(Level.INFO, "FAILOVER was aborted: no replica was promoted");
+        LOG.log(Level.INFO, ABORTED);
         return null;
     }
 
@@ -152,7 +149,7 @@ final class Failover {
         return member.strictConfig().needsDisk() ? replica.durable() : replica.received();
     }
 
-    private void handOver(GrpcReplica successor, FollowedListener followed) throws IOException {
+    private void handOver(GrpcReplica successor) throws IOException {
         var shard = member.identity().shardId();
         long epoch = member.role().nextEpoch();
         var others = member.feeds().nodes();
@@ -175,23 +172,33 @@ final class Failover {
         } finally {
             channel.shutdownNow();
         }
-        // Only by its address, so that this node stays its replica if it hands over in turn and may not redirect us.
-        member.followSuccessor(Leader.at(successor.host(), successor.port()).withoutReplacing());
-        var leader = Leader.node(successor.nodeId(), successor.host(), successor.port());
+        // Only by its address, so that a node stays its replica if it hands over in turn without redirecting that node.
+        var leader = Leader.at(successor.host(), successor.port()).withoutReplacing();
+        member.followSuccessor(leader);
         for (var other : others) {
             if (!other.nodeId().equals(successor.nodeId())) {
                 redirectIfUp(other, leader, shard, epoch);
             }
         }
-        followed.follows(successor.host(), successor.port());
     }
 
-    /// Whether the replica can be reached and accepts the login. If not, nothing has changed yet.
-    private static boolean answers(ManagedChannel channel) {
+    /// Whether the replica can be reached and accepts the login before the failover is cancelled. If not, nothing has
+    /// changed yet.
+    private boolean answers(ManagedChannel channel) {
+        var reply = ShardGrpc.newFutureStub(channel)
+                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                .status(StatusRequest.getDefaultInstance());
+        while (!reply.isDone() && !aborted) {
+            member.data().time().parkNs(this, LOOK_NS);
+        }
+        if (aborted) {
+            LOG.log(Level.INFO, ABORTED);
+            return false;
+        }
         try {
-            var _ = stub(channel).status(StatusRequest.getDefaultInstance());
+            Futures.getDone(reply);
             return true;
-        } catch (StatusRuntimeException e) {
+        } catch (ExecutionException e) {
             LOG.log(
                     Level.WARNING,
                     "FAILOVER: the replica could not be asked to become the master: {0}",
@@ -245,7 +252,7 @@ final class Failover {
         var host = status.getHost().isEmpty()
                 ? NodeAnnouncement.addressTowards(new HostAndPort(replica.host(), replica.port()))
                 : status.getHost();
-        var self = Leader.node(status.getNodeId(), host, status.getPeerPort());
+        var self = Leader.at(host, status.getPeerPort()).withoutReplacing();
         Thread.ofVirtual().name("follow again").start(() -> {
             while (member.role().isLeading(epoch) && !redirect(replica, self, shard, epoch)) {
                 member.data().time().parkNs(this, RETRY_NS);
@@ -273,7 +280,6 @@ final class Failover {
                     .follow(FollowRequest.newBuilder()
                             .setShardId(shard)
                             .setEpoch(epoch)
-                            .setLeaderId(leader.id())
                             .setLeaderHost(leader.host())
                             .setLeaderPort(leader.port())
                             .build());

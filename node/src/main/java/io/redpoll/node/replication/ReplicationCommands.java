@@ -69,6 +69,9 @@ public final class ReplicationCommands implements Family {
         if (member.data().state().isClusterEnabled()) {
             throw CommandException.REPLICAOF_IN_CLUSTER;
         }
+        if (member.failover().state() != Failover.State.NO_FAILOVER && member.follower() == null) {
+            throw CommandException.error("REPLICAOF not allowed while failing over.");
+        }
         if (call.at(1).is("NO") && call.at(2).is("ONE")) {
             change(call.session(), Optional.empty());
             return;
@@ -140,9 +143,7 @@ public final class ReplicationCommands implements Family {
             return;
         }
         var wanted = wantedFailover(call);
-        boolean begun =
-                member.failover().begin(wanted, (host, port) -> told.accept(Optional.of(new HostAndPort(host, port))));
-        if (!begun) {
+        if (!member.failover().begin(wanted)) {
             throw failoverInProgress();
         }
         call.reply().ok();

@@ -182,7 +182,7 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
         answer(
                 reply,
                 () -> HostAndPort.isValid(request.getLeaderHost(), request.getLeaderPort())
-                                && Ids.isValid(request.getLeaderId())
+                                && (request.getLeaderId().isEmpty() || Ids.isValid(request.getLeaderId()))
                         ? member.follow(request)
                         : FollowReply.newBuilder()
                                 .setReason("the address or the ID is invalid")

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.FakePeer;
+import io.redpoll.node.server.LogWatch;
 import io.redpoll.proto.rpc.FollowReply;
 import io.redpoll.proto.rpc.FollowRequest;
 import io.redpoll.proto.rpc.LeadReply;
@@ -87,6 +88,25 @@ class FailoverTest {
         assertEquals("1", a.call("GET after"));
         assertEquals("1", b.call("GET after"));
         assertEquals(Failover.State.NO_FAILOVER, a.member.failover().state());
+    }
+
+    @Test
+    void redirectedReplicaStillFollowsWhenTheNewMasterBecomesAReplica() {
+        var a = start("a");
+        var b = start("b");
+        var c = start("c");
+        b.replicaOf(a);
+        c.replicaOf(a);
+        assertEquals("OK", a.call("FAILOVER TO 127.0.0.1 " + b.port));
+        TestNode.await("the replica to lead", b.member::isLeading);
+        a.awaitSync(b);
+        c.awaitSync(b);
+
+        assertEquals("OK", a.call("REPLICAOF NO ONE"));
+        b.replicaOf(a);
+        assertEquals("OK", a.call("SET after 1"));
+
+        TestNode.await("the write to reach the end of the chain", () -> "1".equals(c.call("GET after")));
     }
 
     private static long incrementUntilRefused(TestNode node) {
@@ -186,6 +206,31 @@ class FailoverTest {
     }
 
     @Test
+    void failoverToASilentReplicaRefusesReplicaofAndEndsWithAbort() throws Exception {
+        var pending = new CompletableFuture<StreamObserver<StatusReply>>();
+        var silent = new ShardGrpc.ShardImplBase() {
+            @Override
+            public void status(StatusRequest request, StreamObserver<StatusReply> reply) {
+                pending.complete(reply);
+            }
+        };
+        var a = start("a");
+        int port = Ports.take();
+        try (var _ = new FakePeer(port, silent);
+                var _ = new FakeReplica(a, port);
+                var log = new LogWatch()) {
+            assertEquals("OK", a.call("FAILOVER"));
+            pending.get(20, TimeUnit.SECONDS);
+            assertEquals("ERR REPLICAOF not allowed while failing over.", a.call("REPLICAOF 127.0.0.1 1"));
+
+            assertEquals("OK", a.call("FAILOVER ABORT"));
+
+            assertEquals("OK", a.call("SET key 1"));
+            assertTrue(log.messages().contains("FAILOVER was aborted: no replica was promoted"));
+        }
+    }
+
+    @Test
     void replicaThatRestartsBeforeItLeadsFollowsAgain() throws IOException {
         var calls = new RestartingReplica();
         var a = start("a");
@@ -193,9 +238,7 @@ class FailoverTest {
         try (var _ = new FakePeer(port, calls);
                 var replica = new FakeReplica(a, port)) {
             assertEquals("OK", a.call("FAILOVER"));
-            TestNode.await(
-                    "the replica to be told to follow",
-                    () -> calls.leaderId.equals(a.status().getNodeId()));
+            TestNode.await("the replica to be told to follow", () -> calls.leaderPort == a.port);
             assertTrue(a.member.isLeading());
             assertEquals("OK", a.call("SET key 1"));
             assertEquals("c".repeat(40), replica.nodeId());
@@ -205,7 +248,7 @@ class FailoverTest {
     /// A replica that does not answer the first request to take over, and refuses the second.
     private static final class RestartingReplica extends ShardGrpc.ShardImplBase {
         private final AtomicBoolean isRestarted = new AtomicBoolean();
-        private volatile String leaderId = "";
+        private volatile int leaderPort;
 
         @Override
         public void takeOver(TakeOverRequest request, StreamObserver<LeadReply> reply) {
@@ -222,7 +265,7 @@ class FailoverTest {
 
         @Override
         public void follow(FollowRequest request, StreamObserver<FollowReply> reply) {
-            leaderId = request.getLeaderId();
+            leaderPort = request.getLeaderPort();
             answer(reply, false, FollowReply.newBuilder().setFollowing(true).build());
         }
 
