@@ -252,6 +252,8 @@ public final class Node implements AutoCloseable {
                 timer,
                 () -> state.slots().shardOfNode(identity.nodeId()) != null || !sentinels.isEmpty());
         member.tls(tls);
+        member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.note(config, master)));
+        config.afterRewrite(member::configurationRewritten);
         member.sentinels(sentinels);
         member.requireLease(config.follow(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
         migrations = new KeyMigrator(dispatch, peers, tls, timer);
@@ -392,7 +394,7 @@ public final class Node implements AutoCloseable {
                 new ResetCommands(member, control, cluster == null ? otherKeys -> null : cluster::deleteOldCopies),
                 new ReplicationCommands(
                         member,
-                        master -> ReplicationConfig.note(config, master),
+                        master -> ReplicationConfig.note(config, () -> master),
                         Thread::startVirtualThread,
                         () -> !sentinels.isEmpty())));
         families.addAll(persistence.commands());

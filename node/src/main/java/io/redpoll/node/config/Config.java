@@ -52,12 +52,18 @@ public final class Config {
     private final List<Follower<?>> followers = new ArrayList<>();
     private volatile Map<Setting<?>, Object> values;
     private Runnable beforeRewrite = () -> {};
-    private Runnable afterRewrite = () -> {};
+    private final List<AfterRewrite> afterRewrite = new ArrayList<>();
 
     /// Applies changed settings. If that fails, for instance because a port is in use, the whole CONFIG SET is undone.
     @FunctionalInterface
     public interface Applier<R> {
         void apply(R settings) throws ConfigException;
+    }
+
+    /// A task that fails the rewrite if it throws.
+    @FunctionalInterface
+    public interface AfterRewrite {
+        void run() throws IOException;
     }
 
     /// A directive with the value that it should get.
@@ -172,9 +178,11 @@ public final class Config {
         return follower.last;
     }
 
-    /// Removes all listeners of [#follow], so that the parts of a server that has been closed can be collected.
+    /// Removes the listeners of [#follow] and [#afterRewrite], so that the parts of a server that has been closed can
+    /// be collected.
     public synchronized void forgetFollowers() {
         followers.clear();
+        afterRewrite.clear();
     }
 
     /// Stores a value that another command has already applied, such as REPLICAOF. No listener is called.
@@ -319,9 +327,9 @@ public final class Config {
         beforeRewrite = task;
     }
 
-    /// Sets a task that runs after each successful [#rewrite()].
-    public synchronized void afterRewrite(Runnable task) {
-        afterRewrite = task;
+    /// Adds a task that runs after each successful [#rewrite()], under this object's lock.
+    public synchronized void afterRewrite(AfterRewrite task) {
+        afterRewrite.add(task);
     }
 
     /// Writes the values into the configuration file, keeping its comments and its order.
@@ -333,7 +341,9 @@ public final class Config {
         }
         beforeRewrite.run();
         ConfigRewrite.write(file, this);
-        afterRewrite.run();
+        for (var task : afterRewrite) {
+            task.run();
+        }
     }
 
     @Nullable

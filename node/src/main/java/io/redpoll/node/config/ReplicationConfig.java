@@ -1,6 +1,7 @@
 package io.redpoll.node.config;
 
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /// Settings of leaders and followers.
 ///
@@ -103,9 +104,13 @@ public record ReplicationConfig(
         return isExcluded ? 0 : config.get(REPLICA_PRIORITY);
     }
 
-    /// Stores the master that REPLICAOF named, for CONFIG GET and CONFIG REWRITE.
-    public static void note(Config config, Optional<HostAndPort> master) {
-        config.note(REPLICAOF, master);
+    /// Stores the present master, for CONFIG GET and CONFIG REWRITE. May wait for a rewrite, and thus for the disk.
+    ///
+    /// @param master asked after that wait
+    public static void note(Config config, Supplier<Optional<HostAndPort>> master) {
+        synchronized (config) {
+            config.note(REPLICAOF, master.get());
+        }
     }
 
     /// Omits the password.

@@ -18,17 +18,21 @@ import org.jspecify.annotations.Nullable;
 /// following 127.0.0.1 6379 grpc false
 /// configured 127.0.0.1 6379
 /// sentinels true
+/// rewritten 127.0.0.1 6380
 /// ```
 ///
 /// @param ledEpoch the last epoch that this node led; 0 for none
 /// @param following the leader that this node followed; null if this node was the leader
-/// @param configured the value of `replicaof` at that time: if it has changed, the operator wants another role
+/// @param configured the value of `replicaof` at the start
+/// @param rewritten the value that CONFIG REWRITE has written since. With a third value, the operator wants another
+///     role
 /// @param hasSentinels whether sentinels have watched this node
-record LastRole(long ledEpoch, @Nullable Leader following, String configured, boolean hasSentinels) {
+record LastRole(long ledEpoch, @Nullable Leader following, String configured, String rewritten, boolean hasSentinels) {
     static final String FILE = "last-role";
 
     private static final String HEAD = "redpoll-last-role 1";
     private static final String SENTINELS = "sentinels true";
+    private static final String REWRITTEN = "rewritten";
 
     /// Null if the node never had a role. A file that cannot be parsed is ignored: the configuration decides then.
     static @Nullable LastRole read(Path directory, Disk disk) throws IOException {
@@ -45,10 +49,13 @@ record LastRole(long ledEpoch, @Nullable Leader following, String configured, bo
             if (!lines[0].equals(HEAD)) {
                 return null;
             }
+            var configured = after("configured", lines[3]);
+            var last = lines[lines.length - 2];
             return new LastRole(
                     Long.parseLong(after("led", lines[1])),
                     leader(after("following", lines[2])),
-                    after("configured", lines[3]),
+                    configured,
+                    last.startsWith(REWRITTEN) ? after(REWRITTEN, last) : configured,
                     lines[4].equals(SENTINELS)); // earlier versions did not write this line
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException damaged) {
             return null;
@@ -82,6 +89,7 @@ record LastRole(long ledEpoch, @Nullable Leader following, String configured, bo
                         ? ""
                         : " " + leader.host() + " " + leader.port() + " " + (leader.usesPsync() ? "psync" : "grpc")
                                 + " " + leader.mayReplace())
-                + "\nconfigured " + configured + "\n" + (hasSentinels ? SENTINELS + "\n" : "");
+                + "\nconfigured " + configured + "\n" + (hasSentinels ? SENTINELS + "\n" : "")
+                + (rewritten.equals(configured) ? "" : REWRITTEN + " " + rewritten + "\n");
     }
 }

@@ -6,6 +6,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.ReplyGate;
 import io.redpoll.node.command.Sessions;
+import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.consensus.EpochTables;
@@ -48,6 +49,7 @@ import io.redpoll.proto.rpc.TakeOverRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -192,6 +194,17 @@ public final class ShardMember implements AutoCloseable {
     /// Sets the listener for messages that are published on the leader of this node.
     public void onSaid(Consumer<Publication> listener) {
         master.onSaid(listener);
+    }
+
+    /// Sets the listener for changes of the role outside a cluster. It must not wait, and may ask its argument for the
+    /// present master at any time.
+    public synchronized void onRoleSaved(Consumer<Supplier<Optional<HostAndPort>>> listener) {
+        standalone.onRole(() -> listener.accept(standalone::master));
+    }
+
+    /// Called after CONFIG REWRITE, so that the next start does not take the new `replicaof` for an operator's change.
+    public synchronized void configurationRewritten() throws IOException {
+        standalone.rememberRewrite();
     }
 
     /// Sets the sentinels that this node asks for write leases.

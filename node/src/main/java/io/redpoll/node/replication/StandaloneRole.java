@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.consensus.EpochTables;
@@ -10,13 +11,15 @@ import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// The role of a node without a cluster, kept in the file `last-role`: after a restart it has the last one again,
-/// unless `replicaof` has changed in the configuration. Changed under the lock of [ShardMember].
+/// unless an operator has changed `replicaof` in the configuration.
+/// Changed under the lock of [ShardMember].
 final class StandaloneRole {
     private static final Logger LOG = Logger.getLogger(StandaloneRole.class.getName());
 
@@ -29,7 +32,11 @@ final class StandaloneRole {
     /// `replicaof` as it was at the start.
     private String configured = "";
 
+    /// `replicaof` as CONFIG REWRITE has last written it; before that, as it was at the start.
+    private String rewritten = "";
+
     private volatile @Nullable LastRole last;
+    private Runnable onRole = () -> {};
 
     StandaloneRole(
             NodeIdentity identity, LocalData data, Supplier<ReplicationConfig> config, Path directory, Disk disk) {
@@ -47,10 +54,8 @@ final class StandaloneRole {
             throws IOException {
         var last = LastRole.read(directory, disk);
         this.last = last;
-        configured = config.get()
-                .master()
-                .map(master -> master.host() + " " + master.port())
-                .orElse("");
+        configured = configuredMaster();
+        rewritten = configured;
         role.hasLed(last == null ? 0 : last.ledEpoch());
         var master = whom(last);
         if (master != null) {
@@ -62,10 +67,18 @@ final class StandaloneRole {
         }
     }
 
+    private String configuredMaster() {
+        return config.get()
+                .master()
+                .map(master -> master.host() + " " + master.port())
+                .orElse("");
+    }
+
     /// The leader to follow: the remembered leader, or the configured one if `replicaof` has changed since; null if
     /// this node must lead.
     private @Nullable Leader whom(@Nullable LastRole last) {
-        if (last != null && last.configured().equals(configured)) {
+        if (last != null
+                && (last.configured().equals(configured) || last.rewritten().equals(configured))) {
             return last.following();
         }
         return config.get()
@@ -151,15 +164,39 @@ final class StandaloneRole {
 
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.
     void remember(long led, @Nullable Leader following) throws IOException {
-        save(new LastRole(led, following, configured, hasSentinels()));
+        save(new LastRole(led, following, configured, rewritten, hasSentinels()));
+        if (!data.state().isClusterEnabled()) {
+            onRole.run();
+        }
     }
 
     /// Remembers whether sentinels watch this node.
     void rememberSentinels(boolean are) throws IOException {
         var now = last;
         if (now != null && now.hasSentinels() != are) {
-            save(new LastRole(now.ledEpoch(), now.following(), now.configured(), are));
+            save(new LastRole(now.ledEpoch(), now.following(), now.configured(), now.rewritten(), are));
         }
+    }
+
+    /// Remembers the value that CONFIG REWRITE has just written. That of the start stays valid, because the command
+    /// line may override the file.
+    void rememberRewrite() throws IOException {
+        rewritten = configuredMaster();
+        var now = last;
+        if (now != null) {
+            save(new LastRole(now.ledEpoch(), now.following(), now.configured(), rewritten, now.hasSentinels()));
+        }
+    }
+
+    void onRole(Runnable listener) {
+        onRole = listener;
+    }
+
+    /// The master of the saved role. Any thread may ask.
+    Optional<HostAndPort> master() {
+        return Optional.ofNullable(last)
+                .map(LastRole::following)
+                .map(leader -> new HostAndPort(leader.host(), leader.port()));
     }
 
     private void save(LastRole next) throws IOException {

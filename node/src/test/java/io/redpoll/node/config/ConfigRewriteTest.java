@@ -38,7 +38,7 @@ class ConfigRewriteTest {
                 new Assignment("save", "100 1"),
                 new Assignment("timeout", "5"),
                 new Assignment("client-output-buffer-limit", "normal 1 2 3")));
-        ReplicationConfig.note(config, Optional.of(new HostAndPort("127.0.0.1", 7001)));
+        ReplicationConfig.note(config, () -> Optional.of(new HostAndPort("127.0.0.1", 7001)));
         config.rewrite();
         var rewritten = """
                 # head
@@ -64,7 +64,7 @@ class ConfigRewriteTest {
         again.rewrite();
         assertEquals(rewritten, Files.readString(file));
 
-        ReplicationConfig.note(again, Optional.empty());
+        ReplicationConfig.note(again, () -> Optional.empty());
         again.rewrite();
         assertEquals(rewritten.replace("replicaof 127.0.0.1 7001\n", ""), Files.readString(file));
     }
@@ -99,7 +99,7 @@ class ConfigRewriteTest {
         var config = NodeDirectives.read(List.of(file.toString()));
         config.set(
                 List.of(new Assignment("bind", "127.0.0.1 -\"a"), new Assignment("cluster-sentinels", "a\nb:1 c':2")));
-        ReplicationConfig.note(config, Optional.of(new HostAndPort("a 1\nenable-debug-command yes\n#", 1)));
+        ReplicationConfig.note(config, () -> Optional.of(new HostAndPort("a 1\nenable-debug-command yes\n#", 1)));
         assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("cluster-sentinels", "[[]]:1"))));
         config.rewrite();
 

@@ -1,0 +1,47 @@
+package io.redpoll.node.replication;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.node.TestServers;
+import io.redpoll.testing.Await;
+import io.redpoll.testing.RespClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The directive `replicaof` when the role changes without REPLICAOF.
+class RewrittenRoleTest {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void promotedReplicaRestartsAsTheMaster(boolean rewritesAgain, @TempDir Path directory) throws Exception {
+        var file = Files.writeString(directory.resolve("redis.conf"), "appendonly yes\n");
+        try (var master = TestServers.start();
+                var atMaster = new RespClient(master.port())) {
+            try (var replica = TestServers.start(file);
+                    var atReplica = new RespClient(replica.port())) {
+                assertEquals("+OK", atReplica.ask("REPLICAOF 127.0.0.1 " + master.port()));
+                assertEquals("+OK", atReplica.ask("CONFIG REWRITE"));
+                Await.info(atReplica, "replication", "master_link_status:up");
+                Await.info(atReplica, "persistence", "aof_rewrites:1");
+                assertEquals("+OK", atMaster.ask("FAILOVER"));
+                Await.info(atMaster, "replication", "master_link_status:up");
+                assertEquals("+OK", atReplica.ask("SET k new"));
+                if (rewritesAgain) {
+                    Await.until(
+                            "it shows no master",
+                            () -> atReplica.ask("CONFIG GET replicaof").equals("[$replicaof, $]"));
+                    assertEquals("+OK", atReplica.ask("CONFIG REWRITE"));
+                }
+            }
+
+            try (var restarted = TestServers.start(file);
+                    var client = new RespClient(restarted.port())) {
+                assertTrue(client.ask("ROLE").startsWith("[$master"));
+                assertEquals("$new", client.ask("GET k"));
+            }
+        }
+    }
+}
