@@ -109,7 +109,7 @@ public final class KeyspaceRdbSink implements RdbSink {
         if (isFirst(Type.SORTED_SET)) {
             access.sortedSets().claim(key);
         }
-        access.sortedSets().put(member, score);
+        access.sortedSets().load(member, score);
     }
 
     @Override

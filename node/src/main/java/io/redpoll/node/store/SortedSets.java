@@ -225,6 +225,16 @@ public final class SortedSets {
         }
     }
 
+    /// Like [#put(Slice, double)], for a member from a file or payload. A repeated one unpacks the set, because any
+    /// number of them may follow, and each would parse all scores.
+    public void load(Slice name, double score) {
+        long before = count();
+        put(name, score);
+        if (packed && count() == before) {
+            unpack();
+        }
+    }
+
     private void create() {
         record = table.create(key, PACKED, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
         table.find(key);

@@ -119,6 +119,17 @@ class ExpandingDumpTest {
         }
     }
 
+    /// In a packed set, each repetition would take as long as parsing all scores.
+    @Test
+    void repeatedMemberUnpacksASortedSet() {
+        try (var node = new ModelNode()) {
+            assertEquals("+OK", node.ask("RESTORE", "k", "0", payload(hex("11"), listpack(repeated("01 01", 400)))));
+
+            assertEquals(":1", node.ask("ZCARD", "k"));
+            assertEquals("$skiplist", node.ask("OBJECT", "ENCODING", "k"));
+        }
+    }
+
     private static byte[] streamWithManyFields() {
         var names = ByteBuffer.allocate(6).order(ByteOrder.LITTLE_ENDIAN);
         names.put((byte) 0xf3).putInt(ENTRIES / 2).put((byte) 5);
