@@ -265,6 +265,9 @@ final class ScriptDispatcher implements ScriptCalls {
             return;
         }
         command.findKeys(current, positions);
+        if (state.isClusterEnabled() && !isFromMaster()) {
+            requireOneSlot(command, current);
+        }
         for (int i = 0; i < positions.count(); i++) {
             var key = current.at(positions.at(i));
             int slot = key.slot();
@@ -279,6 +282,18 @@ final class ScriptDispatcher implements ScriptCalls {
         }
         if (command.looksElsewhere && !state.isClusterEnabled()) {
             requireAll();
+        }
+    }
+
+    /// A script may use several slots, but each of its commands only one. A slot migration could not repeat it
+    /// otherwise.
+    private void requireOneSlot(Command command, Call current) {
+        for (int i = 1; i < positions.count(); i++) {
+            if (current.at(positions.at(i)).slot()
+                    != current.at(positions.at(0)).slot()) {
+                throw CommandException.error("Command '" + command.name
+                        + "' in script attempted to access keys that don't hash to the same slot");
+            }
         }
     }
 

@@ -117,6 +117,16 @@ class SlotMigrationsTest {
         }
     }
 
+    /// The target of a migration would refuse that command. The reply is that of Redis 8.6.
+    @Test
+    void scriptMayNotUseTwoSlotsInOneCommand() throws IOException {
+        var reply = cluster.atSource.ask("EVAL \"return redis.call('MSET', 'a', 1, 'b', 2)\" 0");
+
+        assertTrue(reply.startsWith("-ERR Command 'mset' in script attempted to access keys that don't hash"), reply);
+        assertEquals(":0", cluster.atSource.ask("DBSIZE"));
+        assertEquals("+OK", cluster.atSource.ask("EVAL \"redis.call('GET', 'a') return redis.call('SET', 'b', 2)\" 0"));
+    }
+
     @Test
     void theBuffersOfATransferAreFreed() throws IOException {
         cluster.atSource.ask("SETRANGE {k} " + (LARGE_BYTES - 1) + " x");
