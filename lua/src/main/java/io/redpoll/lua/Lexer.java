@@ -294,14 +294,6 @@ final class Lexer {
                 case END ->
                     throw errorNear(
                             isComment ? "unfinished long comment" : "unfinished long string", Token.END_OF_SOURCE);
-                case '[' -> {
-                    if (bracket() == level) {
-                        save();
-                        if (level == 0) {
-                            throw errorNear("nesting of [[...]] is deprecated", '[');
-                        }
-                    }
-                }
                 case ']' -> {
                     if (bracket() == level) {
                         save();
