@@ -66,7 +66,7 @@ final class ScriptGlobals {
     /// See [ScriptEngine#loadingRun].
     LuaRun loadingRun(long memoryMax, HostFunction register) {
         var own = new LuaTable();
-        var run = new LuaRun(own, memoryMax);
+        var run = run(own, memoryMax);
         run.makeRepeatable(); // replicas and later starts run the text again, and must get the same library
         var loading = RedisLibrary.loadingTable(run, redis, register);
         loading.setMetatable(globals.metatable());

@@ -12,6 +12,21 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FunctionCommandsTest {
+    /// Stock Lua 5.1 refuses the nested brackets.
+    @Test
+    void libraryMayUseStringMethodsAndNestedBracketsWhileItLoads() {
+        transcript("""
+                > FUNCTION FLUSH
+                < +OK
+                > FUNCTION LOAD "#!lua name=lib\\nlocal p = ('%s:'):format([[a[[b]]) redis.register_function('f', function() return p end)"
+                < $lib
+                > FCALL f 0
+                < $a[[b:
+                > FUNCTION FLUSH
+                < +OK
+                """);
+    }
+
     @Test
     void aLibraryIsLoadedAndItsFunctionsCalled() {
         transcript("""
