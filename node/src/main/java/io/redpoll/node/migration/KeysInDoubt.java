@@ -83,9 +83,8 @@ final class KeysInDoubt implements AutoCloseable {
 
     private void resolve(SlotMove move, List<byte[]> keys, MigrationTarget connection) throws InterruptedException {
         var receiver = target(move);
-        boolean isEnded = false;
-        while (!isEnded && isTarget(receiver, move)) {
-            isEnded = connection.awaitEnd(CHECK_MS);
+        while (isTarget(receiver, move) && !connection.awaitEnd(CHECK_MS)) {
+            Thread.sleep(1); // a server that keeps sending would otherwise keep the carrier of this virtual thread
         }
         boolean isLogged = false;
         for (var target = target(move); target != null; target = target(move)) {
