@@ -6,6 +6,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
@@ -41,6 +42,9 @@ public final class HttpListener implements AutoCloseable {
     private static final int UNCHECKED_HANDSHAKE_BYTES_MAX = 2 << 10;
 
     private static final int HANDSHAKE_HEAP_BYTES_MAX = HandshakeLimit.JDK_HEAP_PER_BYTE * HANDSHAKE_BYTES_MAX;
+
+    /// How much is read from one connection before the others. With TLS, each 23 bytes may be a record to decrypt.
+    private static final int TURN_BYTES = 4 << 10;
 
     /// Answers requests.
     public interface Handler {
@@ -80,6 +84,9 @@ public final class HttpListener implements AutoCloseable {
                 .channel(NioServerSocketChannel.class)
                 // Heap buffers: with a pool of direct ones, each connection would get its own copy of a large answer.
                 .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false))
+                .childOption(
+                        ChannelOption.RECVBUF_ALLOCATOR,
+                        new FixedRecvByteBufAllocator(TURN_BYTES).maxMessagesPerRead(1))
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<SocketChannel>() {
                     @Override
