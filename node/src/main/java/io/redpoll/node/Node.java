@@ -253,7 +253,7 @@ public final class Node implements AutoCloseable {
                 () -> state.slots().shardOfNode(identity.nodeId()) != null || !sentinels.isEmpty());
         member.tls(tls);
         member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.note(config, master)));
-        config.afterRewrite(member::configurationRewritten);
+        config.afterRewrite(() -> member.configurationRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
         member.sentinels(sentinels);
         member.requireLease(config.follow(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
         migrations = new KeyMigrator(dispatch, peers, tls, timer);

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -49,6 +50,7 @@ public final class Config {
     private final Setting<Boolean> guardsAreOff;
     private final @Nullable Path file;
     private final List<String> withoutEffect = new ArrayList<>();
+    private final Set<Setting<?>> setOutsideFile = new HashSet<>();
     private final List<Follower<?>> followers = new ArrayList<>();
     private volatile Map<Setting<?>, Object> values;
     private Runnable beforeRewrite = () -> {};
@@ -111,6 +113,9 @@ public final class Config {
                 config.withoutEffect.add(line.name());
                 continue;
             }
+            if (!lines.isInMainFile(line)) {
+                config.setOutsideFile.add(setting);
+            }
             try {
                 config.read(setting, line.arguments(), seen.add(setting), found);
             } catch (ConfigException e) {
@@ -160,6 +165,12 @@ public final class Config {
     /// @param name in any case
     public static boolean isSecret(String name) {
         return SECRETS.contains(Setting.folded(name));
+    }
+
+    /// Whether the command line, the environment or an included file has this directive. It may then have another
+    /// value at the next start than [#rewrite()] has written.
+    boolean isSetOutsideFile(Setting<?> setting) {
+        return setOutsideFile.contains(setting);
     }
 
     /// The file that [#rewrite()] would write, or null.

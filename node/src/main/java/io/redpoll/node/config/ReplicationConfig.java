@@ -113,6 +113,11 @@ public record ReplicationConfig(
         }
     }
 
+    /// See [Config#isSetOutsideFile].
+    public static boolean isMasterSetOutsideFile(Config config) {
+        return config.isSetOutsideFile(REPLICAOF);
+    }
+
     /// Omits the password.
     @Override
     public String toString() {

@@ -203,8 +203,11 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// Called after CONFIG REWRITE, so that the next start does not take the new `replicaof` for an operator's change.
-    public synchronized void configurationRewritten() throws IOException {
-        standalone.rememberRewrite();
+    /// Does not take this object's monitor, because a change of the role may wait for the caller's transaction.
+    ///
+    /// @param isOverridden whether `replicaof` was set outside the rewritten file
+    public void configurationRewritten(boolean isOverridden) throws IOException {
+        standalone.rememberRewrite(isOverridden);
     }
 
     /// Sets the sentinels that this node asks for write leases.

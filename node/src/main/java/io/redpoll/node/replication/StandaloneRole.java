@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The role of a node without a cluster, kept in the file `last-role`: after a restart it has the last one again,
 /// unless an operator has changed `replicaof` in the configuration.
-/// Changed under the lock of [ShardMember].
+/// Changed under the lock of [ShardMember], except by CONFIG REWRITE. This object's monitor guards the file.
 final class StandaloneRole {
     private static final Logger LOG = Logger.getLogger(StandaloneRole.class.getName());
 
@@ -29,7 +29,7 @@ final class StandaloneRole {
     private final Path directory;
     private final Disk disk;
 
-    /// `replicaof` as it was at the start.
+    /// `replicaof` as it was at the start, or as CONFIG REWRITE has written it if nothing overrides that file.
     private String configured = "";
 
     /// `replicaof` as CONFIG REWRITE has last written it; before that, as it was at the start.
@@ -52,12 +52,16 @@ final class StandaloneRole {
     /// @param loaded what was found on disk; null without an append-only file
     void resume(ShardRole role, RoleEffects node, @Nullable AofLoadResult loaded, StrictConfig strict)
             throws IOException {
-        var last = LastRole.read(directory, disk);
-        this.last = last;
-        configured = configuredMaster();
-        rewritten = configured;
+        LastRole last;
+        Leader master;
+        synchronized (this) {
+            last = LastRole.read(directory, disk);
+            this.last = last;
+            configured = configuredMaster();
+            rewritten = configured;
+            master = whom(last);
+        }
         role.hasLed(last == null ? 0 : last.ledEpoch());
-        var master = whom(last);
         if (master != null) {
             node.followAndKeepClients(master);
         } else if (last != null && last.following() != null) {
@@ -163,7 +167,7 @@ final class StandaloneRole {
     }
 
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.
-    void remember(long led, @Nullable Leader following) throws IOException {
+    synchronized void remember(long led, @Nullable Leader following) throws IOException {
         save(new LastRole(led, following, configured, rewritten, hasSentinels()));
         if (!data.state().isClusterEnabled()) {
             onRole.run();
@@ -171,20 +175,24 @@ final class StandaloneRole {
     }
 
     /// Remembers whether sentinels watch this node.
-    void rememberSentinels(boolean are) throws IOException {
+    synchronized void rememberSentinels(boolean are) throws IOException {
         var now = last;
         if (now != null && now.hasSentinels() != are) {
             save(new LastRole(now.ledEpoch(), now.following(), now.configured(), now.rewritten(), are));
         }
     }
 
-    /// Remembers the value that CONFIG REWRITE has just written. That of the start stays valid, because the command
-    /// line may override the file.
-    void rememberRewrite() throws IOException {
+    /// Remembers the value that CONFIG REWRITE has just written. Any thread may call this.
+    ///
+    /// @param isOverridden whether the next start may still get the value that this one had
+    synchronized void rememberRewrite(boolean isOverridden) throws IOException {
         rewritten = configuredMaster();
+        if (!isOverridden) {
+            configured = rewritten;
+        }
         var now = last;
         if (now != null) {
-            save(new LastRole(now.ledEpoch(), now.following(), now.configured(), rewritten, now.hasSentinels()));
+            save(new LastRole(now.ledEpoch(), now.following(), configured, rewritten, now.hasSentinels()));
         }
     }
 

@@ -8,12 +8,45 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The directive `replicaof` when the role changes without REPLICAOF.
 class RewrittenRoleTest {
+    @Test
+    void operatorMayUndoARewrite(@TempDir Path directory) throws Exception {
+        var file = Files.writeString(directory.resolve("redis.conf"), "");
+        try (var node = TestServers.start(file);
+                var client = new RespClient(node.port())) {
+            assertEquals("+OK", client.ask("REPLICAOF 127.0.0.1 1"));
+            assertEquals("+OK", client.ask("CONFIG REWRITE"));
+        }
+
+        Files.writeString(file, "");
+
+        try (var node = TestServers.start(file);
+                var client = new RespClient(node.port())) {
+            assertTrue(client.ask("ROLE").startsWith("[$master"));
+        }
+    }
+
+    /// The change of the role waits for the slot of the transaction.
+    @Test
+    void transactionWithAKeyMayChangeTheRoleAndRewrite(@TempDir Path directory) throws Exception {
+        try (var node = TestServers.start(Files.writeString(directory.resolve("redis.conf"), ""));
+                var client = new RespClient(node.port())) {
+            for (var command : List.of("MULTI", "GET k", "REPLICAOF 127.0.0.1 1", "CONFIG REWRITE")) {
+                client.ask(command);
+            }
+
+            assertEquals("[$nil, +OK, +OK]", client.ask("EXEC"));
+            assertTrue(client.ask("ROLE").startsWith("[$slave"));
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void promotedReplicaRestartsAsTheMaster(boolean rewritesAgain, @TempDir Path directory) throws Exception {
