@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// The variables that some functions have captured, and the tables and functions that these refer to. Tells whether
 /// any of them has changed. Used by one thread at a time.
 ///
-/// It compares a hash of all values with the hash at the beginning, so assignments cost nothing. Coroutines and host
-/// functions count by their identity only: there must be none with state at the beginning.
+/// It compares a hash of all values with the hash at the beginning, so assignments cost nothing. A host function
+/// with state, such as an iterator, counts as changed. Coroutines count by their identity only: there must be none at
+/// the beginning.
 public final class CapturedVariables {
     /// More tables and functions count as changed, because visiting each takes memory that is charged to nobody.
     private static final int OBJECTS_MAX = 1 << 14;
@@ -42,8 +43,9 @@ public final class CapturedVariables {
         private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
         private final ArrayDeque<Object> pending = new ArrayDeque<>();
         private long hash;
+        private boolean hasHiddenState;
 
-        /// Returns nothing if there are too many objects.
+        /// Returns nothing if there are too many objects, or if one has state that is not visible here.
         OptionalLong of(List<LuaFunction> functions) {
             functions.forEach(this::add);
             while (!pending.isEmpty() && !isFull()) {
@@ -61,7 +63,7 @@ public final class CapturedVariables {
                     }
                 }
             }
-            return isFull() ? OptionalLong.empty() : OptionalLong.of(hash);
+            return isFull() || hasHiddenState ? OptionalLong.empty() : OptionalLong.of(hash);
         }
 
         private boolean isFull() {
@@ -70,6 +72,7 @@ public final class CapturedVariables {
 
         private void add(@Nullable Object value) {
             mix(value instanceof Double number ? ~Double.doubleToLongBits(number) : System.identityHashCode(value));
+            hasHiddenState |= value instanceof HostFunction function && function.kept.length > 0;
             if ((value instanceof LuaClosure || value instanceof LuaTable) && !isFull() && seen.add(value)) {
                 pending.add(value);
             }

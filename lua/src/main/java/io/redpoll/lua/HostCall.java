@@ -109,7 +109,7 @@ public final class HostCall {
         if (value instanceof LuaString direct) {
             return direct;
         }
-        var converted = LuaNumbers.asString(value);
+        var converted = run().asString(value);
         if (converted == null) {
             throw typeError(number, "string");
         }

@@ -91,6 +91,7 @@ public final class LuaRun {
     /// - A new key never reuses the node of a removed one. That depends on the random hashes of tables and
     ///   functions, and a script can observe it with `#`.
     /// - No function is compiled, because compiled code keeps values alive that were overwritten by numbers.
+    /// - Patterns do not come from the cache, which would save their memory.
     /// - [#asString] hides the sign of NaN, which depends on the processor and on the JVM's compiler.
     public void makeRepeatable() {
         isRepeatable = true;
@@ -98,8 +99,16 @@ public final class LuaRun {
 
     /// Like [LuaNumbers#asString], for code that a [repeatable][#makeRepeatable()] run can call.
     public @Nullable LuaString asString(@Nullable Object value) {
-        boolean hidesSign = isRepeatable && value instanceof Double number && number.isNaN();
-        return hidesSign ? LuaString.of("nan") : LuaNumbers.asString(value);
+        return LuaNumbers.asString(isRepeatable && value instanceof Double number ? (Object) visible(number) : value);
+    }
+
+    /// The number as this run may show it: a [repeatable][#makeRepeatable()] run hides the sign of NaN.
+    public double visible(double number) {
+        return isRepeatable && Double.isNaN(number) ? Double.NaN : number;
+    }
+
+    public boolean isRepeatable() {
+        return isRepeatable;
     }
 
     public LuaTable globals() {

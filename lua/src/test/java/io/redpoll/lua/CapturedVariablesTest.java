@@ -22,6 +22,15 @@ class CapturedVariablesTest {
     }
 
     @Test
+    void iteratorCountsAsChanged() {
+        var run = Scripts.run();
+        var code = Scripts.compile("local words = ('a b'):gmatch('%a') return function() return words() end");
+        var function = (LuaFunction) Objects.requireNonNull(run.call(run.load(code))[0]);
+
+        assertFalse(new CapturedVariables(List.of(function)).areUnchanged());
+    }
+
+    @Test
     void measuringStopsAboveTheLimit() {
         var functions = keeping(20_000);
 

@@ -307,6 +307,8 @@ final class LuaBoundsTest {
         run.makeRepeatable();
 
         assertEquals("nannan", Scripts.eval(run, "local nan = 0 / 0 return nan .. -nan"));
+        var formats = "local nan = 0 / 0 return ('%s %s %f %f'):format(nan, -nan, nan, -nan)";
+        assertEquals("nan nan nan nan", Scripts.eval(run, formats));
     }
 
     @Test

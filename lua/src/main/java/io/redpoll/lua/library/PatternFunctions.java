@@ -3,7 +3,6 @@ package io.redpoll.lua.library;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaFunction;
-import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.lua.LuaValues;
@@ -24,7 +23,7 @@ final class PatternFunctions {
     private final @Nullable CachedPattern[] cache = new CachedPattern[CACHE_SIZE];
 
     private LuaPattern pattern(HostCall call, LuaString source, boolean mayBeAnchored) {
-        if (source.length() > CACHED_LENGTH_MAX) {
+        if (source.length() > CACHED_LENGTH_MAX || call.run().isRepeatable()) {
             return new LuaPattern(call.run(), source.bytes(), mayBeAnchored);
         }
         int hash = source.hashCode();
@@ -175,7 +174,7 @@ final class PatternFunctions {
             this.subject = subject.bytes();
             this.isAnchored = pattern.isAnchored;
             this.given = given;
-            this.template = LuaNumbers.asString(given);
+            this.template = call.run().asString(given);
             this.isPlain = template != null && hasNoEscapes(template.bytes());
             this.match = new PatternMatch(call, subject, pattern);
             this.text = new ByteText(call.run(), subject.length() + 16L);
@@ -269,7 +268,7 @@ final class PatternFunctions {
         }
 
         private void addValue(@Nullable Object value) {
-            var string = LuaNumbers.asString(value);
+            var string = call.run().asString(value);
             if (string == null) {
                 throw call.error("invalid replacement value (a " + LuaValues.typeName(value) + ")");
             }

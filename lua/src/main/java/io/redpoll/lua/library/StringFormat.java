@@ -46,7 +46,7 @@ final class StringFormat {
             case 'c' -> directive.character(text, toInt(call.number(argument)) & 0xff);
             case 'd', 'i' -> directive.signed(text, HostCall.toInteger(call.number(argument)));
             case 'o', 'u', 'x', 'X' -> directive.unsigned(text, toUnsigned(call.number(argument)));
-            case 'e', 'E', 'f', 'g', 'G' -> directive.number(text, call.number(argument));
+            case 'e', 'E', 'f', 'g', 'G' -> directive.number(text, call.run().visible(call.number(argument)));
             case 'q' -> quote(text, call.string(argument));
             case 's' -> {
                 var string = call.string(argument);
