@@ -107,7 +107,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private long turnBeganNs;
 
     /// Whether the client has closed its half of the connection. Its last requests still run.
-    private volatile boolean isInputClosed;
+    private volatile boolean isHalfClosed;
+
+    /// Whether all bytes of a half-closed connection have been read.
+    private boolean isInputClosed;
 
     /// Whether the connection closes when its session stops waiting: see [#closeAfterCommand()].
     private boolean closesAfterCommand;
@@ -222,7 +225,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private boolean isIdle() {
-        if (isInputClosed && time.nowNs() - session.lastActiveNs() > HALF_CLOSED_NS_MAX) {
+        if (isHalfClosed && time.nowNs() - session.lastActiveNs() > HALF_CLOSED_NS_MAX) {
             return true;
         }
         long seconds = limits.idleSeconds();
@@ -286,15 +289,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         isTurnOpen = false;
-        closeIfPeerHasLeft();
+        if (channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads && reads.hasPeerClosed()) {
+            isHalfClosed = true;
+            closeIfPeerHasLeft();
+        }
     }
 
     /// A blocked client is not read, so the end of its input may never be reached.
     private void closeIfPeerHasLeft() {
-        if (postponed == null
-                && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads
-                && reads.hasPeerClosed()
-                && needsOpenInput()) {
+        if (isHalfClosed && postponed == null && needsOpenInput()) {
             flushDeferred();
             SocketBuffers.close(channel);
         }
@@ -517,6 +520,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (!(event instanceof ChannelInputShutdownEvent)) {
             return;
         }
+        isHalfClosed = true;
         isInputClosed = true;
         channel.config().setAutoRead(false);
         if (needsOpenInput()) {
@@ -559,7 +563,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponed.add(this::sentReplies);
             return;
         }
-        if (isInputClosed) {
+        if (isHalfClosed) {
             session.active(time.nowNs());
         }
         output.checkLimit();
@@ -757,9 +761,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             session.closing();
         }
         flushOrDefer();
-        if (needsOpenInput()) {
-            SocketBuffers.close(channel);
-        }
+        closeIfPeerHasLeft();
     }
 
     @Override
