@@ -110,6 +110,8 @@ public final class KeyMigrator implements AutoCloseable {
         /// copy could not be deleted.
         boolean isUnconfirmed;
 
+        boolean isInTransit;
+
         Item(byte[] key) {
             this.key = key;
         }
@@ -276,7 +278,6 @@ public final class KeyMigrator implements AutoCloseable {
             throws IOException, Refused, InterruptedException {
         awaitTurn(wanted, progress.items.get(progress.done));
         int end = progress.done + 1;
-        boolean isComplete = false;
         try {
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wanted.timeoutMs());
             ask(client, wanted.database(), UNWATCH);
@@ -303,25 +304,22 @@ public final class KeyMigrator implements AutoCloseable {
                 for (var part : parts) {
                     lookAgain(client, wanted, part);
                     changed.addAll(trySend(wanted, client, target, part, progress));
-                    part.forEach(Item::release);
+                    part.forEach(item -> thaw(wanted, item));
                 }
             }
-            isComplete = true;
         } catch (Refused e) {
             progress.items.subList(progress.done, end).forEach(Item::release); // the target may stall
             deleteCopies(target, progress.items.subList(progress.done, end), progress);
             throw e;
         } finally {
             for (var item : progress.items.subList(progress.done, end)) {
-                item.release();
-                dispatch.keysInTransit().thaw(wanted.database(), item.key);
-                boolean mayHaveCopy = item.isUnconfirmed || (item.accepted && !isComplete);
-                if (mayHaveCopy && !wanted.copy() && doubts.add(item.key)) {
+                thaw(wanted, item);
+                if (item.isInTransit && !wanted.copy() && doubts.add(item.key)) {
                     progress.inDoubt.add(item.key);
                     item.accepted = false;
                     item.isUnconfirmed = false;
                 } else {
-                    dispatch.keysInTransit().remove(wanted.database(), item.key);
+                    end(wanted, item);
                 }
             }
         }
@@ -372,7 +370,27 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     private boolean begin(MigrateOptions wanted, Item item) {
-        return dispatch.keysInTransit().add(wanted.database(), item.key);
+        item.isInTransit = dispatch.keysInTransit().add(wanted.database(), item.key);
+        return item.isInTransit;
+    }
+
+    /// Lets writes to the key continue. Unless the other server may have a copy that is not final, the key also ends
+    /// its transit.
+    private void thaw(MigrateOptions wanted, Item item) {
+        item.release();
+        if (item.isInTransit) {
+            dispatch.keysInTransit().thaw(wanted.database(), item.key);
+        }
+        if (!item.accepted && !item.isUnconfirmed) {
+            end(wanted, item);
+        }
+    }
+
+    private void end(MigrateOptions wanted, Item item) {
+        if (item.isInTransit) {
+            item.isInTransit = false;
+            dispatch.keysInTransit().remove(wanted.database(), item.key);
+        }
     }
 
     private static @Nullable String greet(MigrateOptions wanted, MigrationTarget target) throws IOException {
