@@ -275,13 +275,14 @@ public final class ListCommands implements Family {
     /// negative `count` from the tail, and 0 removes all matches.
     void lrem(Call call) {
         long count = call.longAt(2);
-        if (count == Long.MIN_VALUE) {
+        if (count == Long.MIN_VALUE && !call.mustRun()) { // Redis 7.0 accepts it
             throw CommandException.NOT_A_COUNT;
         }
         var list = call.lists();
         list.claim(call.at(1));
         call.expect(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
-        long removed = list.remove(count >= 0, count == 0 ? Long.MAX_VALUE : Math.abs(count), call.at(3));
+        long removed = list.remove(
+                count >= 0, count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count), call.at(3));
         list.changed(Event.LREM);
         call.reply().integer(removed);
     }

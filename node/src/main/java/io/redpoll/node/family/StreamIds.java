@@ -85,8 +85,9 @@ final class StreamIds {
         return text.is("+") ? StreamId.MAX : parse(text, missing);
     }
 
-    /// As in Redis: an unsigned number of 64 bits, leading zeros allowed (util.c, string2ull).
-    static boolean isNumber(Slice text, int from, int to) {
+    /// As in Redis: an unsigned number of 64 bits, which may begin with blanks, a plus and zeros (util.c, string2ull).
+    static boolean isNumber(Slice text, int start, int to) {
+        int from = firstDigit(text, start, to);
         if (from == to) {
             return false;
         }
@@ -106,9 +107,17 @@ final class StreamIds {
         return true;
     }
 
+    private static int firstDigit(Slice text, int from, int to) {
+        int at = from;
+        while (at < to && (text.at(at) == ' ' || (text.at(at) >= '\t' && text.at(at) <= '\r'))) {
+            at++;
+        }
+        return at < to && text.at(at) == '+' ? at + 1 : at;
+    }
+
     static long number(Slice text, int from, int to) {
         long value = 0;
-        for (int i = from; i < to; i++) {
+        for (int i = firstDigit(text, from, to); i < to; i++) {
             value = value * 10 + (text.at(i) - '0');
         }
         return value;

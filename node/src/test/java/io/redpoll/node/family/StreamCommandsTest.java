@@ -407,4 +407,16 @@ class StreamCommandsTest {
                 < -ERR Invalid stream ID specified as stream command argument
                 """);
     }
+
+    @Test
+    void numbersOfAnIdMayBeginWithBlanksAndAPlus() {
+        transcript("""
+                > XADD s +1 f v
+                < $1-0
+                > XADD s " 2- +3" f v
+                < $2-3
+                > XADD s "+ 5" f v
+                < -ERR Invalid stream ID specified as stream command argument
+                """);
+    }
 }
