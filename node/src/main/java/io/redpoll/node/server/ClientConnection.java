@@ -542,8 +542,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         } else if (output.collectIfBehind()) {
             return;
         }
-        if (isGone && successor != null) {
-            return; // a task that was submitted before the channel was handed over
+        if (isHandedOver()) {
+            return;
         }
         output.sendReplies();
         if (session.isClosing()) {
@@ -576,6 +576,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void finish() {
+        if (isHandedOver()) {
+            return;
+        }
         if (replies.isEmpty()) {
             leave();
             channel.writeAndFlush(channel.alloc().buffer(0))
@@ -592,6 +595,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     void handOver(Consumer<Channel> next) {
         successor = next;
         session.closing();
+    }
+
+    /// Tasks that were submitted before the channel was handed over must not write to it.
+    private boolean isHandedOver() {
+        return isGone && successor != null;
     }
 
     private void detach() {
@@ -757,7 +765,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Sends the replies of a client that has closed its half of the connection, and closes it after the last one.
     private void closeIfDone() {
-        if (!session.isWaiting() && mayRunRequests() && postponed == null) {
+        boolean mayHaveMore = input.get() != null && !replies.takesMore(); // a flush may have made room only just now
+        if (!session.isWaiting() && mayRunRequests() && postponed == null && !mayHaveMore) {
             session.closing();
         }
         flushOrDefer();
