@@ -8,6 +8,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,39 @@ class HalfCloseTest {
 
             assertEquals(COUNT + 2, replies.size());
             assertEquals(":" + (COUNT + 1), replies.getLast());
+        }
+    }
+
+    @Test
+    void repliesMayBeLargerThanTheSocketsBuffers() throws IOException {
+        try (var node = TestServers.start();
+                var other = new RespClient(node.port());
+                var socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+            other.ask("SETRANGE k 9999 x");
+            socket.getOutputStream().write(("GET k\r\n".repeat(COUNT) + "INCR n\r\n").getBytes(US_ASCII));
+            socket.shutdownOutput();
+            Await.until(
+                    "replies wait in the node", () -> other.ask("CLIENT LIST").matches("(?s).*omem=\\d{7}.*"));
+
+            var replies = new String(socket.getInputStream().readAllBytes(), US_ASCII)
+                    .lines()
+                    .toList();
+
+            assertEquals(2 * COUNT + 1, replies.size());
+            assertEquals(":1", replies.getLast());
+        }
+    }
+
+    /// The node does not read while MIGRATE waits for a silent server, and then must read again.
+    @Test
+    void requestsBehindAWaitAreRead() throws IOException {
+        try (var node = TestServers.start();
+                var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var wait = "SET k v\r\nMIGRATE 127.0.0.1 " + silent.getLocalPort() + " k 0 200\r\n";
+
+            var replies = sendAndClose(node.port(), wait + "INCR n\r\n".repeat(4 * COUNT));
+
+            assertEquals(":" + 4 * COUNT, replies.lines().toList().getLast());
         }
     }
 

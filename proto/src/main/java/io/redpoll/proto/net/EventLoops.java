@@ -23,6 +23,8 @@ public final class EventLoops {
 
     /// The fastest transport, with a strategy that decides when an epoll event loop sleeps.
     public static IoHandlerFactory transport(SelectStrategyFactory strategies) {
-        return Epoll.isAvailable() ? EpollIoHandler.newFactory(0, strategies) : NioIoHandler.newFactory();
+        return Epoll.isAvailable()
+                ? new ResumableEpoll(EpollIoHandler.newFactory(0, strategies))
+                : NioIoHandler.newFactory();
     }
 }
