@@ -216,6 +216,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (postponed != null) {
             return;
         }
+        if (isHalfClosed && output.hasMoved()) {
+            session.active(time.nowNs());
+        }
         if (isIdle()) {
             LOG.log(Level.FINE, "Closing idle client");
             close();
@@ -524,8 +527,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         isInputClosed = true;
         channel.config().setAutoRead(false);
         if (needsOpenInput()) {
-            flushDeferred();
-            SocketBuffers.close(channel);
+            closeIfPeerHasLeft();
         } else {
             resume();
         }
@@ -563,8 +565,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponed.add(this::sentReplies);
             return;
         }
-        if (isHalfClosed) {
-            session.active(time.nowNs());
+        if (isHandedOver()) {
+            return;
         }
         output.checkLimit();
         if (session.isClosing()) {
@@ -576,9 +578,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void finish() {
-        if (isHandedOver()) {
-            return;
-        }
         if (replies.isEmpty()) {
             leave();
             channel.writeAndFlush(channel.alloc().buffer(0))

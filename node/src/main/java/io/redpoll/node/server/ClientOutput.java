@@ -36,6 +36,7 @@ final class ClientOutput {
     private final ReplyQueue replies;
     private final UnreadOutput unread = new UnreadOutput();
     private long bytesSent;
+    private long seenBytes;
 
     ClientOutput(
             Channel channel,
@@ -178,6 +179,13 @@ final class ClientOutput {
 
     int replyBytesMax() {
         return session.isAuthenticated() ? REPLY_BYTES_MAX : UNAUTHENTICATED_UNREAD_BYTES_MAX;
+    }
+
+    /// Whether the number of unread bytes has changed since the last call.
+    boolean hasMoved() {
+        long before = seenBytes;
+        seenBytes = bytes();
+        return seenBytes != before;
     }
 
     /// Whether more requests may run, although the client may not have read the last replies.

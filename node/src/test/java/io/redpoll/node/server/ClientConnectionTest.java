@@ -146,6 +146,25 @@ class ClientConnectionTest {
     }
 
     @Test
+    void halfClosedClientStaysWhileItReads() {
+        var channel = connect(ServerLimits.DEFAULT);
+        var connection = channel.pipeline().get(ClientConnection.class);
+        channel.writeInbound(request());
+        ran.getFirst().await(() -> {});
+        channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+        channel.runPendingTasks();
+        channel.write(request());
+        connection.care();
+
+        channel.flush();
+        elapsedNs += TimeUnit.SECONDS.toNanos(6);
+        connection.care();
+
+        assertTrue(channel.isOpen());
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
     void rejectedClientRunsNothing() {
         var channel = connect(new Limits(0));
         channel.pipeline().fireChannelRead(request());
