@@ -52,6 +52,8 @@ public final class KeyMigrator implements AutoCloseable {
     /// Such a value can always move, so that stalled migrations do not stop all others.
     private static final int SMALL_PAYLOAD_BYTES_MAX = 64 << 10;
 
+    private static final String MASTER_MAY_HAVE_CHANGED = "TRYAGAIN The master may have changed during the migration";
+
     /// The memory of the values that all migrations are sending.
     private static final AtomicLong PAYLOAD_BYTES = new AtomicLong();
     private static final byte[] UNWATCH = bytes("UNWATCH");
@@ -110,6 +112,7 @@ public final class KeyMigrator implements AutoCloseable {
         /// copy could not be deleted.
         boolean isUnconfirmed;
 
+        /// Whether this migration has the key in transit, and must end that.
         boolean isInTransit;
 
         Item(byte[] key) {
@@ -247,6 +250,9 @@ public final class KeyMigrator implements AutoCloseable {
             while (refused == null && progress.inDoubt.isEmpty() && progress.done < progress.items.size()) {
                 moveGroup(wanted, client, target, progress);
             }
+            if (refused == null && progress.error == null && progress.done < progress.items.size()) {
+                refused = MASTER_MAY_HAVE_CHANGED; // a key in doubt has ended the migration
+            }
             isUsable = true;
         } finally {
             if (!progress.inDoubt.isEmpty()) {
@@ -304,7 +310,7 @@ public final class KeyMigrator implements AutoCloseable {
                 for (var part : parts) {
                     lookAgain(client, wanted, part);
                     changed.addAll(trySend(wanted, client, target, part, progress));
-                    part.forEach(item -> thaw(wanted, item));
+                    part.forEach(item -> endAttempt(wanted, item));
                 }
             }
         } catch (Refused e) {
@@ -313,13 +319,14 @@ public final class KeyMigrator implements AutoCloseable {
             throw e;
         } finally {
             for (var item : progress.items.subList(progress.done, end)) {
-                thaw(wanted, item);
+                endAttempt(wanted, item);
                 if (item.isInTransit && !wanted.copy() && doubts.add(item.key)) {
                     progress.inDoubt.add(item.key);
                     item.accepted = false;
                     item.isUnconfirmed = false;
+                    item.isInTransit = false;
                 } else {
-                    end(wanted, item);
+                    endTransit(wanted, item);
                 }
             }
         }
@@ -341,7 +348,7 @@ public final class KeyMigrator implements AutoCloseable {
             return List.of();
         }
         if (mayBeReplaced(progress)) { // another attempt could overwrite newer values
-            throw new Refused("TRYAGAIN The master may have changed during the migration");
+            throw new Refused(MASTER_MAY_HAVE_CHANGED);
         }
         return sent;
     }
@@ -374,19 +381,19 @@ public final class KeyMigrator implements AutoCloseable {
         return item.isInTransit;
     }
 
-    /// Lets writes to the key continue. Unless the other server may have a copy that is not final, the key also ends
-    /// its transit.
-    private void thaw(MigrateOptions wanted, Item item) {
+    /// Frees the value, and lets writes to the key continue. The key stays in transit only if the other server may have
+    /// a copy that is not final.
+    private void endAttempt(MigrateOptions wanted, Item item) {
         item.release();
         if (item.isInTransit) {
             dispatch.keysInTransit().thaw(wanted.database(), item.key);
         }
         if (!item.accepted && !item.isUnconfirmed) {
-            end(wanted, item);
+            endTransit(wanted, item);
         }
     }
 
-    private void end(MigrateOptions wanted, Item item) {
+    private void endTransit(MigrateOptions wanted, Item item) {
         if (item.isInTransit) {
             item.isInTransit = false;
             dispatch.keysInTransit().remove(wanted.database(), item.key);

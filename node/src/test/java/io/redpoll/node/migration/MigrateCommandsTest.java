@@ -166,7 +166,7 @@ class MigrateCommandsTest {
         long nowMs = System.currentTimeMillis();
         here.ask("SET k stays");
         for (int i = 0; i < keys.size(); i++) {
-            here.ask("SET " + i + " v PXAT " + (nowMs + 200 + 100 * i));
+            here.ask("SET " + i + " v PXAT " + (nowMs + 200 + 100L * i));
         }
         try (var observer = new RespClient(node.port());
                 var relay = new Relay(other.port(), () -> {
@@ -176,8 +176,8 @@ class MigrateCommandsTest {
                             "a key expires",
                             () -> count.equals(":0") || !observer.ask(any).equals(count));
                 })) {
-            var migrate = "MIGRATE 127.0.0.1 %d \"\" 0 60000 AUTH secret KEYS k %s";
-            assertEquals("+OK", here.ask(migrate.formatted(relay.port(), String.join(" ", keys))));
+            var options = " \"\" 0 60000 AUTH secret KEYS k " + String.join(" ", keys);
+            assertEquals("+OK", here.ask("MIGRATE 127.0.0.1 " + relay.port() + options));
         }
 
         assertEquals("$stays", there.ask("GET k"));
