@@ -281,10 +281,13 @@ public final class ListCommands implements Family {
         var list = call.lists();
         list.claim(call.at(1));
         call.expect(list.count() / ELEMENTS_COMPARED_IN_A_STEP);
-        long removed = list.remove(
-                count >= 0, count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count), call.at(3));
+        long removed = list.remove(count >= 0, count == 0 ? Long.MAX_VALUE : magnitude(count), call.at(3));
         list.changed(Event.LREM);
         call.reply().integer(removed);
+    }
+
+    private static long magnitude(long number) {
+        return number == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(number);
     }
 
     final Command lrange = reads("lrange key start stop")
