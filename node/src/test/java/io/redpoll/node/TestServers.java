@@ -61,10 +61,12 @@ public final class TestServers {
     }
 
     /// Like [#start(String...)], with a configuration file. The node's other files are in the same directory.
-    public static Node start(Path file) throws IOException, ConfigFileException {
+    public static Node start(Path file, String... directives) throws IOException, ConfigFileException {
         var port = Integer.toString(Ports.take());
-        var config = NodeDirectives.read(List.of(
+        var words = new ArrayList<>(List.of(
                 file.toString(), "--bind", "127.0.0.1", "--port", port, "--dir", String.valueOf(file.getParent())));
+        words.addAll(List.of(directives));
+        var config = NodeDirectives.read(words);
         var loops = new LoopWatch(MonotonicClock.SYSTEM);
         return started(new Node(config, Disk.system(), new Slab(ADDRESS_BYTES), loops, TestServers::end));
     }

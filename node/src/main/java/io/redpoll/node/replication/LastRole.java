@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// @param ledEpoch the last epoch that this node led; 0 for none
 /// @param following the leader that this node followed; null if this node was the leader
 /// @param configured the value of `replicaof` that the next start gets, unless an operator wants another role
-/// @param rewritten a second such value, which CONFIG REWRITE has written to a file that something else may override
+/// @param rewritten a second such value, which CONFIG REWRITE has written to a file that may be overridden or restored
 /// @param hasSentinels whether sentinels have watched this node
 record LastRole(long ledEpoch, @Nullable Leader following, String configured, String rewritten, boolean hasSentinels) {
     static final String FILE = "last-role";

@@ -29,7 +29,7 @@ final class StandaloneRole {
     private final Path directory;
     private final Disk disk;
 
-    /// `replicaof` as it was at the start, or as CONFIG REWRITE has written it if nothing overrides that file.
+    /// `replicaof` as it was at the start, unless [#rememberRewrite] has replaced it.
     private String configured = "";
 
     /// `replicaof` as CONFIG REWRITE has last written it; before that, as it was at the start.
@@ -187,7 +187,8 @@ final class StandaloneRole {
     /// @param isOverridden whether the next start may still get the value that this one had
     synchronized void rememberRewrite(boolean isOverridden) throws IOException {
         rewritten = configuredMaster();
-        if (!isOverridden) {
+        // A tool may restore the former file, which must not undo a decision of the sentinels.
+        if (!isOverridden && !hasSentinels()) {
             configured = rewritten;
         }
         var now = last;

@@ -33,6 +33,21 @@ class RewrittenRoleTest {
         }
     }
 
+    @Test
+    void commandLineDoesNotUndoAPromotionAfterARewrite(@TempDir Path directory) throws Exception {
+        var file = Files.writeString(directory.resolve("redis.conf"), "");
+        try (var node = TestServers.start(file, "--replicaof", "127.0.0.1 1");
+                var client = new RespClient(node.port())) {
+            assertEquals("+OK", client.ask("REPLICAOF NO ONE"));
+            assertEquals("+OK", client.ask("CONFIG REWRITE"));
+        }
+
+        try (var node = TestServers.start(file, "--replicaof", "127.0.0.1 1");
+                var client = new RespClient(node.port())) {
+            assertTrue(client.ask("ROLE").startsWith("[$master"));
+        }
+    }
+
     /// The change of the role waits for the slot of the transaction.
     @Test
     void transactionWithAKeyMayChangeTheRoleAndRewrite(@TempDir Path directory) throws Exception {
