@@ -18,8 +18,8 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// The role of a node without a cluster, kept in the file `last-role`: after a restart it has the last one again,
-/// unless an operator has changed `replicaof` in the configuration.
-/// Changed under the lock of [ShardMember], except by CONFIG REWRITE. This object's monitor guards the file.
+/// unless an operator has changed `replicaof` in the configuration. Changed under the lock of [ShardMember], except by
+/// CONFIG REWRITE. This object's monitor guards the file.
 final class StandaloneRole {
     private static final Logger LOG = Logger.getLogger(StandaloneRole.class.getName());
 
