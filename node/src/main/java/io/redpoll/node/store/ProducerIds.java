@@ -57,6 +57,10 @@ public final class ProducerIds {
         long list = Memory.getLong(block + LIST);
         long of = NamedBlocks.find(list, producer);
         if (of == 0) {
+            if (list != 0) { // a load adds producers at the end, and a later removal would move all that follow
+                clean(block, NamedBlocks.at(list, NamedBlocks.count(list) - 1), 0);
+                list = Memory.getLong(block + LIST);
+            }
             of = NamedBlocks.create(cache, StreamProducers.PRODUCER_BYTES, producer);
             Memory.putLong(of + BY_ENTRY, 0);
             Memory.putLong(of + BY_NAME, 0);
@@ -73,9 +77,9 @@ public final class ProducerIds {
         for (int i = 0; i < CLEANED_WITH_EACH; i++) {
             cleanNext(block, of);
         }
-        // A load adds producers at the end of the list, where a removal is cheap. And a master's order of cleaning is
-        // in no snapshot, so a replay must not rely on it.
-        clean(block, of, 0);
+        if (streams.isReplaying()) {
+            clean(block, of, 0); // the master may have done so later, and its order of cleaning is in no snapshot
+        }
     }
 
     /// Removes the id with this name and the id that refers to this entry, if they exist. A replayed command may repeat

@@ -147,7 +147,7 @@ public final class Streams {
         return isReplaying() ? access.clockMs() : access.nowMs();
     }
 
-    private boolean isReplaying() {
+    boolean isReplaying() {
         return access.nowMs() == Access.BEFORE_ALL;
     }
 

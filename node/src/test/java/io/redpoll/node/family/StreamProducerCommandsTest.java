@@ -119,12 +119,16 @@ class StreamProducerCommandsTest {
 
     /// In a RESTORE, a later removal would move all producers that were added since.
     @Test
-    void producerWithAnExpiredIdIsForgottenAtOnce() throws IOException {
+    void expiredProducerAtTheEndIsForgottenBeforeTheNextIsAdded() throws IOException {
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
             peer.ask("XADD s 1-1 f v");
-            assertEquals("+OK", peer.ask("XIDMPRECORD s p a 1-1"));
-            assertTrue(peer.ask("XINFO STREAM s").contains("$pids-tracked, :0"));
+            peer.ask("XADD s 99999999999999-1 f v");
+            for (int i = 100; i < 300; i++) {
+                assertEquals("+OK", peer.ask("XIDMPRECORD s " + i + (i < 200 ? " a 99999999999999-1" : " a 1-1")));
+            }
+
+            assertTrue(peer.ask("XINFO STREAM s").contains("$pids-tracked, :101,"));
         }
     }
 
