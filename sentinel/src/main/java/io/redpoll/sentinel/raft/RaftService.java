@@ -46,6 +46,8 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     /// A transfer of the leadership has a thread until the successor answers, even after its own timeout.
     private static final long TRANSFER_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(25);
 
+    private static final long STOP_CHECK_MS = 250;
+
     private final RaftServer server;
     private final EntryAdmission admission;
     private final FollowerAdmission follower;
@@ -215,16 +217,22 @@ final class RaftService extends RaftGrpc.RaftImplBase {
         nextTransferNs = System.nanoTime() + TRANSFER_PAUSE_NS;
     }
 
-    private static RaftClientReply await(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {
-        try {
-            return reply.get(timeoutMs, TimeUnit.MILLISECONDS);
-        } catch (ExecutionException failed) {
-            throw IOUtils.toIOException(failed);
-        } catch (TimeoutException slow) {
-            throw new IOException("the group has not decided within " + timeoutMs + " ms", slow);
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException();
+    /// Also ends if this member stops, because Ratis may never answer a request that arrives at that moment.
+    private RaftClientReply await(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {
+        for (long leftMs = timeoutMs; leftMs > 0; leftMs -= STOP_CHECK_MS) {
+            try {
+                return reply.get(Math.min(leftMs, STOP_CHECK_MS), TimeUnit.MILLISECONDS);
+            } catch (ExecutionException failed) {
+                throw IOUtils.toIOException(failed);
+            } catch (TimeoutException slow) {
+                if (server.getLifeCycleState().isClosingOrClosed()) {
+                    throw new IOException("the sentinel has left its group", slow);
+                }
+            } catch (InterruptedException closing) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException();
+            }
         }
+        throw new IOException("the group has not decided within " + timeoutMs + " ms");
     }
 }
