@@ -28,7 +28,7 @@ class LoopReadBufferTest {
     /// The connection is accepted only when all bytes and the FIN have been sent.
     @Test
     void closedConnectionIsReadInTurnsAndToItsEnd() throws Exception {
-        assumeTrue(Epoll.isAvailable());
+        assumeTrue(Epoll.isAvailable(), "epoll needs Linux");
         var loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         var events = new BytesOfEachEvent();
         try (var socket = new Socket()) {
