@@ -16,7 +16,6 @@ import java.lang.invoke.MethodHandle;
 /// Safe for use by any thread; [#contains(long)] takes no lock.
 final class AddressSpace {
     static final long REGION_BYTES = 2 << 20;
-    static final long PAGE_BYTES = 4096;
 
     private static final long GROWTH_BYTES = 64 << 20;
     private static final long HARMLESS_BYTES = 64;
@@ -46,6 +45,9 @@ final class AddressSpace {
                     ValueLayout.JAVA_LONG));
     private static final MethodHandle MPROTECT = bind("mprotect", threeArguments());
     private static final MethodHandle MADVISE = bind("madvise", threeArguments());
+
+    /// 4 KiB on most systems. Some kernels for AArch64 have 16 or 64 KiB.
+    static final long PAGE_BYTES = pageBytes();
 
     private final long base;
     private final long end;
@@ -139,6 +141,19 @@ final class AddressSpace {
         release(address, bytes);
     }
 
+    /// Like [#discard(long, long)], for the whole pages between two addresses of a region that is not swapped.
+    static void discardPagesBetween(long from, long to) {
+        long start = roundUpToPages(from);
+        long bytes = (to & -PAGE_BYTES) - start;
+        if (bytes > 0) {
+            advise(start, bytes, MADV_DONTNEED);
+        }
+    }
+
+    static long roundUpToPages(long bytes) {
+        return (bytes + PAGE_BYTES - 1) & -PAGE_BYTES;
+    }
+
     private static void release(long address, long bytes) {
         if (!Swap.PROCESS.remove(address, bytes)) {
             advise(address, bytes, MADV_DONTNEED);
@@ -202,6 +217,15 @@ final class AddressSpace {
             int ignored = (int) MADVISE.invokeExact(address, bytes, advice);
         } catch (Throwable e) {
             throw new AssertionError("madvise", e);
+        }
+    }
+
+    private static long pageBytes() {
+        try {
+            return (int) bind("getpagesize", FunctionDescriptor.of(ValueLayout.JAVA_INT))
+                    .invokeExact();
+        } catch (Throwable e) {
+            throw new AssertionError("getpagesize", e);
         }
     }
 

@@ -34,7 +34,7 @@ final class LargePieces {
 
     /// Allocates a zeroed piece of this size class.
     long take(int sizeClass) {
-        long bytes = SizeClass.bytes(sizeClass);
+        long bytes = pieceBytes(sizeClass);
         boolean needsSwap = Swap.PROCESS.isNeeded(bytes);
         long address = takeAddress(sizeClass);
         if (needsSwap) {
@@ -44,8 +44,7 @@ final class LargePieces {
     }
 
     private synchronized long takeAddress(int sizeClass) {
-        long bytes = SizeClass.bytes(sizeClass);
-        assert bytes % AddressSpace.PAGE_BYTES == 0 : "ranges are of whole pages";
+        long bytes = pieceBytes(sizeClass);
         reservedBytes += bytes;
         long highest = 0;
         for (var addresses : addressesOfClass.tailMap(sizeClass).values()) {
@@ -62,7 +61,7 @@ final class LargePieces {
     }
 
     synchronized void giveBack(long address, int sizeClass) {
-        long bytes = SizeClass.bytes(sizeClass);
+        long bytes = pieceBytes(sizeClass);
         space.discard(address, bytes);
         reservedBytes -= bytes;
         long from = address;
@@ -94,6 +93,10 @@ final class LargePieces {
             return addresses.isEmpty() ? null : addresses;
         });
         return bytes;
+    }
+
+    private static long pieceBytes(int sizeClass) {
+        return AddressSpace.roundUpToPages(SizeClass.bytes(sizeClass));
     }
 
     private static int largestClassIn(long bytes) {
