@@ -27,6 +27,9 @@ final class BlockList {
     private static final int CUT = 28;
     private static final int LEAVING = 32;
 
+    /// Limits the time for which [#discardFreeBlocks()] holds the monitor. An evacuation leaves few spans with gaps.
+    private static final int DISCARDED_SPANS_MAX = 4;
+
     private final Spans spans;
     private final int sizeClass;
     private final long blockBytes;
@@ -118,6 +121,28 @@ final class BlockList {
     private void release(long span) {
         assert Memory.freed(span, TRAILER_BYTES);
         spans.giveBack(span + TRAILER_BYTES - spanBytes, spanBytes);
+    }
+
+    /// Returns the whole pages inside the free blocks of large spans to the system. No evacuation can empty the last
+    /// span of a size, and these spans add up to 80 MB.
+    synchronized void discardFreeBlocks() {
+        long span = spanBytes == Spans.LARGE_BYTES ? first : 0;
+        for (int i = 0; i < DISCARDED_SPANS_MAX && span != 0; i++) {
+            discardFreeBlocks(span);
+            span = Memory.getLong(span + NEXT);
+        }
+    }
+
+    private void discardFreeBlocks(long span) {
+        long start = span + TRAILER_BYTES - spanBytes;
+        if (Swap.PROCESS.contains(start)) {
+            return;
+        }
+        spans.useSmallPages(start);
+        AddressSpace.discardPagesBetween(start + Memory.getInt(span + CUT) * blockBytes, span);
+        for (long block = Memory.getLong(span + FREE); block != 0; block = Memory.getLongUnchecked(block)) {
+            AddressSpace.discardPagesBetween(block + Long.BYTES, block + blockBytes);
+        }
     }
 
     /// About how many bytes of a span's blocks are in use; inexact while other threads allocate.

@@ -92,8 +92,11 @@ public final class Slab {
 
     /// Returns free pages of regions that an evacuation could not empty. These regions lose their huge pages, so
     /// this is only for a process that is short of memory.
-    public void discardFreeSpans() {
+    public void discardFreePages() {
         spans.discardFreeSpans();
+        for (var list : blocks) {
+            list.discardFreeBlocks();
+        }
     }
 
     /// A number that grows at the beginning and at the end of each evacuation, so it is odd during one.

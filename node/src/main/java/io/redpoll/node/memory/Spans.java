@@ -142,10 +142,15 @@ final class Spans {
 
     private void discardFreeSpans(int region) {
         trimmed.set(region);
-        space.allowHugePage(space.regionAt(region), false); // otherwise the kernel would fill the gaps again
+        useSmallPages(space.regionAt(region));
         for (int spans = free[region]; spans != 0; spans &= spans - 1) {
             space.discard(address(region, Integer.numberOfTrailingZeros(spans)), SMALL_BYTES);
         }
+    }
+
+    /// Keeps the kernel from filling the discarded pages of the region at this address again.
+    void useSmallPages(long address) {
+        space.allowHugePage(address, false);
     }
 
     private void discard(int region) {

@@ -248,7 +248,7 @@ public final class Defragmenter implements AutoCloseable {
             }
             slab.discardEmptyRegions();
             if (!worthwhile && isUrgent) {
-                slab.discardFreeSpans();
+                slab.discardFreePages();
             }
             if (!worthwhile) {
                 periods = Math.min(periods * 2, PERIODS_MAX);

@@ -60,7 +60,8 @@ public final class EvictionLimit {
     }
 
     /// Adapts the limit to the memory that everything else in the process leaves to the allocator. At least a ninth of
-    /// that is for the free space that defragmentation does not remove. Fast.
+    /// that is for the free space that defragmentation does not remove. A sixteenth stays free besides that
+    /// space, because writes wait as soon as nothing is left. Fast.
     public void followCeiling(long nowMs) {
         if (FITTING_BYTES_MAX == NONE) {
             return; // a ceiling that is derived from maxmemory always has room for the data
@@ -69,7 +70,7 @@ public final class EvictionLimit {
         if (room != seenRoomBytes || shortage.isShort()) {
             seenRoomBytes = room;
             long available = slab.reserved() + room;
-            long forData = available - Math.max(available / 9, lastingWasteBytes);
+            long forData = available - Math.max(available / 9, lastingWasteBytes + available / 16);
             boolean isLasting = shortage.update(forData < FITTING_BYTES_MAX / 2, nowMs) > SHORTAGE_MS_MAX;
             fittingBytes = Math.clamp(forData, FITTING_BYTES_MAX / (isLasting ? 16 : 2), FITTING_BYTES_MAX);
         }

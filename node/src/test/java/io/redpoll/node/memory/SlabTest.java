@@ -112,13 +112,34 @@ class SlabTest {
         blocks.forEach(block -> block.free(cache));
         cache.releaseCachedBlocks();
 
-        slab.discardFreeSpans();
+        slab.discardFreePages();
         long filled = blocks.stream()
                 .filter(block -> Memory.getLongUnchecked(block.address() + Long.BYTES) != 0)
                 .count();
         assertTrue(filled << 10 <= 2 * Spans.SMALL_BYTES, filled + " freed blocks still have their pages");
         kept.free(cache);
         Block.of(cache, 2 << 10, 9).free(cache);
+        cache.close();
+    }
+
+    @Test
+    void freeLargeBlocksGoBackToTheSystemWhileOthersKeepTheirSpan() {
+        int bytes = 18 << 10;
+        var cache = slab.cache();
+        var kept = new ArrayList<Block>();
+        var freed = new ArrayList<Block>();
+        for (int i = 0; i < 50; i++) {
+            kept.add(Block.of(cache, bytes, 7));
+            freed.add(Block.of(cache, bytes, 7));
+        }
+        freed.forEach(block -> block.free(cache));
+        cache.releaseCachedBlocks();
+
+        slab.discardFreePages();
+        freed.forEach(block -> assertEquals(0, Memory.getLongUnchecked(block.address() + bytes / 2)));
+        freed.forEach(_ -> kept.add(Block.of(cache, bytes, 9)));
+        assertEquals(Spans.LARGE_BYTES, slab.reserved(), "the freed blocks are used again");
+        kept.forEach(block -> block.free(cache));
         cache.close();
     }
 
