@@ -2,10 +2,9 @@ package io.redpoll.proto.peer;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.nio.NioIoHandler;
+import io.redpoll.proto.net.EventLoops;
 import io.redpoll.proto.process.Cores;
 
 /// The event loops of gRPC connections in this process. They run no commands, so a busy client delays no heartbeat.
@@ -16,7 +15,7 @@ final class PeerLoops extends MultiThreadIoEventLoopGroup {
         super(
                 Cores.USABLE,
                 Thread.ofPlatform().name("peer-io-", 0).daemon().factory(),
-                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+                EventLoops.transport(DefaultSelectStrategyFactory.INSTANCE));
     }
 
     /// Does nothing for a connection that [PeerServer] has already registered.
