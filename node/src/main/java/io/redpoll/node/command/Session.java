@@ -734,7 +734,12 @@ public final class Session {
     }
 
     /// Begins to wait, while a command runs. [#wake()] or [#replyAndWake] ends the wait.
+    ///
+    /// @throws IllegalStateException if it already waits. A second wake-up would end the wait of a later command
     public void await(Waiting reason) {
+        if (waiting != null) {
+            throw new IllegalStateException("client " + id + " already waits");
+        }
         waiting = reason;
         isWaitMuted = replies == Replies.OFF || replies == Replies.SKIP;
     }

@@ -17,11 +17,13 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.command.Waiting;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -100,28 +102,51 @@ public final class ReplicationCommands implements Family {
             told.accept(master); // for a CONFIG REWRITE that follows
             session.reply().ok();
         }
-        session.await(() -> {});
-        background.execute(() -> {
-            @Nullable IOException failure = null;
-            try {
-                if (master.isPresent()) {
-                    member.replicaOf(master.get().host(), master.get().port());
-                } else {
-                    member.promoteMyself();
-                }
-                told.accept(master);
-            } catch (IOException e) {
-                failure = e;
-                LOG.log(Level.SEVERE, "The role of this node cannot be changed", e);
-            } finally {
-                work.end();
+        var changes = RoleChanges.of(session);
+        var change = changes.last.thenApplyAsync(_ -> changeRole(master, work), background);
+        changes.last = change;
+        var unused = change.thenAccept(error -> session.connection().execute(() -> {
+            if (!isQueued) {
+                session.replyAndWake(reply -> error.ifPresentOrElse(reply::error, reply::ok));
+            } else if (changes.last.equals(change)) {
+                session.wake();
             }
-            if (isQueued) {
-                session.connection().execute(session::wake);
+        }));
+    }
+
+    /// Returns the error for the client, if any.
+    private Optional<String> changeRole(Optional<HostAndPort> master, BackgroundWork work) {
+        try {
+            if (master.isPresent()) {
+                member.replicaOf(master.get().host(), master.get().port());
             } else {
-                reply(session, failure);
+                member.promoteMyself();
             }
-        });
+            told.accept(master);
+            return Optional.empty();
+        } catch (IOException | RuntimeException e) {
+            LOG.log(Level.SEVERE, "The role of this node cannot be changed", e);
+            return Optional.of("ERR the role cannot be changed: " + ErrorText.of(e));
+        } finally {
+            work.end();
+        }
+    }
+
+    /// A client's wait for its changes of the role. Those of one transaction run in order, and share one wait.
+    private static final class RoleChanges implements Waiting {
+        CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+
+        static RoleChanges of(Session session) {
+            if (session.waiting() instanceof RoleChanges earlier) {
+                return earlier;
+            }
+            var changes = new RoleChanges();
+            session.await(changes);
+            return changes;
+        }
+
+        @Override
+        public void cancel() {}
     }
 
     final Command failover = runs(
@@ -202,17 +227,6 @@ public final class ReplicationCommands implements Family {
             }
         }
         throw CommandException.error("FAILOVER target HOST and PORT is not a replica.");
-    }
-
-    private static void reply(Session session, @Nullable IOException failure) {
-        session.connection()
-                .execute(() -> session.replyAndWake(reply -> {
-                    if (failure == null) {
-                        reply.ok();
-                    } else {
-                        reply.error("ERR the role cannot be changed: " + ErrorText.of(failure));
-                    }
-                }));
     }
 
     final Command role = runs("role", NOSCRIPT, LOADING, STALE, FAST)

@@ -62,6 +62,24 @@ class RewrittenRoleTest {
         }
     }
 
+    @Test
+    void changesOfOneTransactionRunInOrderAndEndNoLaterWait() throws Exception {
+        int pairs = 20;
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port());
+                var other = new RespClient(node.port())) {
+            var changes = "REPLICAOF 127.0.0.1 1\r\nREPLICAOF NO ONE\r\n".repeat(pairs);
+            client.sendInline("MULTI\r\n" + changes + "EXEC\r\nBLPOP jobs 0\r\nPING");
+            for (int i = 0; i < 2 * pairs + 2; i++) {
+                client.read();
+            }
+            Await.info(other, "clients", "total_blocking_keys:1");
+            assertEquals(":1", other.ask("RPUSH jobs job"));
+            assertEquals("[$jobs, $job]", client.read());
+            assertEquals("+PONG", client.read());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void promotedReplicaRestartsAsTheMaster(boolean rewritesAgain, @TempDir Path directory) throws Exception {
