@@ -8,6 +8,7 @@ import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// Connections beyond `maxclients`. The limit does not apply to other processes of Redpoll, so such a connection gets a
 /// moment to show that it is one. Safe for any thread.
@@ -18,10 +19,12 @@ public final class SurplusConnections {
     /// How long a connection has for its first request.
     private static final long WAIT_MS_MAX = 500;
 
-    /// An optional AUTH, and UPGRADE.
-    private static final Pattern HANDSHAKE = Pattern.compile(
-            "(\\*[23]\r\n\\$4\r\nAUTH\r\n(\\$\\d+\r\n[^\r]*\r\n){1,2})?(" + Pattern.quote(PeerServer.UPGRADE_REQUEST)
-                    + "|" + Pattern.quote(PeerServer.REPLICATION_REQUEST) + ")");
+    private static final String ARGUMENT = "\\$\\d+\r\n([^\r]*)\r\n";
+
+    /// An optional AUTH with its one or two arguments, and UPGRADE.
+    private static final Pattern HANDSHAKE = Pattern.compile("(\\*[23]\r\n\\$4\r\nAUTH\r\n" + ARGUMENT + "(?:"
+            + ARGUMENT + ")?)?(?:" + Pattern.quote(PeerServer.UPGRADE_REQUEST) + "|"
+            + Pattern.quote(PeerServer.REPLICATION_REQUEST) + ")");
 
     /// Refuses each of the latest connections.
     private final Queue<Runnable> refusals = new ArrayBlockingQueue<>(COUNT_MAX);
@@ -48,6 +51,19 @@ public final class SurplusConnections {
 
     /// Whether these first bytes of a connection are the handshake of a peer, which is sent in one piece.
     public static boolean isHandshake(ByteBuf first) {
-        return HANDSHAKE.matcher(first.toString(StandardCharsets.ISO_8859_1)).matches();
+        var parts = HANDSHAKE.matcher(first.toString(StandardCharsets.ISO_8859_1));
+        // With a wrong count or length, the rest of an argument would run as further commands.
+        return parts.matches()
+                && (parts.group(1) == null || parts.group(1).equals(auth(parts.group(2), parts.group(3))));
+    }
+
+    private static String auth(String first, @Nullable String second) {
+        return second == null
+                ? "*2\r\n" + bulk("AUTH") + bulk(first)
+                : "*3\r\n" + bulk("AUTH") + bulk(first) + bulk(second);
+    }
+
+    private static String bulk(String text) {
+        return "$" + text.length() + "\r\n" + text + "\r\n";
     }
 }

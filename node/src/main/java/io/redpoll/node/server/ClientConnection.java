@@ -257,8 +257,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         int readBytes = received.readableBytes();
         bytesReceived += readBytes;
         sessions.received(readBytes);
-        if (isSurplus && !session.isClosing() && !SurplusConnections.isHandshake(received)) {
-            reject(TOO_MANY);
+        if (isSurplus
+                && !session.isClosing()
+                && (bytesReceived > readBytes || !SurplusConnections.isHandshake(received))) {
+            reject(TOO_MANY); // no limit applies to it, so it gets only one try
         }
         if (isCloseRequested) {
             close(); // no limit applies to its buffer any more

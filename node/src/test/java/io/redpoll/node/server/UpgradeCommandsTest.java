@@ -7,6 +7,7 @@ import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusRequest;
@@ -122,6 +123,21 @@ class UpgradeCommandsTest {
             Await.until(
                     "the peer is accepted",
                     () -> upgradeAfterSilentClients(node.port()).equals("+OK"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"*2\r\n$4\r\nAUTH\r\n$1\r\nx\r\n$8\r\nSET k v\n", "*2\r\n$4\r\nAUTH\r\n$1\r\nx\n\nSET k v\n"})
+    void clientBeyondMaxclientsCannotHideCommandsInAHandshake(String login) throws IOException {
+        try (var node = TestServers.start("--maxclients", "1");
+                var only = new RespClient(node.port())) {
+            assertEquals("+PONG", only.ask("PING"));
+            try (var surplus = new RespClient(node.port())) {
+                surplus.sendRaw((login + "\r\n" + PeerServer.UPGRADE_REQUEST).getBytes(StandardCharsets.US_ASCII));
+                assertEquals("-ERR max number of clients reached", surplus.read());
+            }
+            assertEquals("$nil", only.ask("GET k"));
         }
     }
 
