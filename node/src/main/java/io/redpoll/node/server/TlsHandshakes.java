@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
@@ -63,6 +64,9 @@ final class TlsHandshakes {
     /// within a quarter of a container, and is above 10,000 with the default heap.
     private static final long SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (10 << 10);
 
+    /// The margin above the ceiling has room for incomplete records of so many sessions.
+    static final int GROWING_SESSIONS_MAX = 256;
+
     private static final long UPGRADE_MS_MAX = 500;
 
     private final TlsContext context;
@@ -113,7 +117,18 @@ final class TlsHandshakes {
         });
         var turn = hellos.computeIfAbsent(channel.eventLoop(), ClientHelloQueue::new)
                 .newHandler();
-        channel.pipeline().addLast(limit, turn, new ReadBufferRelease(), encryption, new Handshake());
+        var records = new IncompleteRecords(this::closeIfExhausted);
+        channel.pipeline().addLast(limit, turn, new ReadBufferRelease(), records, encryption, new Handshake());
+    }
+
+    /// Sessions that were idle while the memory filled may all begin a record now. Peers have their own limits.
+    private void closeIfExhausted(Channel channel) {
+        if (sessionCount.get() > GROWING_SESSIONS_MAX
+                && ceiling.isExhausted()
+                && channel.pipeline().get(Http2ConnectionHandler.class) == null) {
+            sessions.evicted();
+            channel.close();
+        }
     }
 
     private static boolean isNative(SslHandler encryption) {

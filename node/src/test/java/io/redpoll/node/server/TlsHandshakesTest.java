@@ -102,6 +102,39 @@ class TlsHandshakesTest {
     }
 
     @Test
+    void manySessionsCannotGrowFarAboveTheCeiling() throws Exception {
+        configure();
+        var servers = Stream.generate(EmbeddedChannel::new)
+                .limit(TlsHandshakes.GROWING_SESSIONS_MAX + 10)
+                .toList();
+        for (var server : servers) {
+            handshakes.accept(server);
+            connectTo(server);
+        }
+        var harmless = channels.getFirst();
+        handshakes.accept(harmless);
+        var client = connectTo(harmless);
+        ceiling.limitTo(() -> FULL_BYTES);
+        ceiling.promise(16 << 20);
+
+        client.writeAndFlush(Unpooled.wrappedBuffer(new byte[20_000]));
+        harmless.writeInbound(output(client));
+        assertTrue(harmless.isOpen(), "complete records take no memory");
+        harmless.finishAndReleaseAll();
+
+        servers.forEach(server -> server.writeInbound(Unpooled.buffer()
+                .writeByte(23)
+                .writeShort(0x0303)
+                .writeShort(16_000)
+                .writeByte(0)));
+
+        assertEquals(
+                TlsHandshakes.GROWING_SESSIONS_MAX,
+                servers.stream().filter(Channel::isOpen).count());
+        servers.forEach(Channel::close);
+    }
+
+    @Test
     void refusedHandshakeFreesItsEngineWithinTheRead() throws Exception {
         configure();
         channels.forEach(handshakes::accept);
