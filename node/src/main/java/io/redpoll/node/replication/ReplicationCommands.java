@@ -105,10 +105,11 @@ public final class ReplicationCommands implements Family {
         var changes = RoleChanges.of(session);
         var change = changes.last.thenApplyAsync(_ -> changeRole(master, work), background);
         changes.last = change;
+        changes.pendingCount++;
         var unused = change.thenAccept(error -> session.connection().execute(() -> {
             if (!isQueued) {
                 session.replyAndWake(reply -> error.ifPresentOrElse(reply::error, reply::ok));
-            } else if (changes.last.equals(change)) {
+            } else if (--changes.pendingCount == 0) {
                 session.wake();
             }
         }));
@@ -135,6 +136,7 @@ public final class ReplicationCommands implements Family {
     /// A client's wait for its changes of the role. Those of one transaction run in order, and share one wait.
     private static final class RoleChanges implements Waiting {
         CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+        int pendingCount;
 
         static RoleChanges of(Session session) {
             if (session.waiting() instanceof RoleChanges earlier) {
