@@ -432,12 +432,7 @@ public final class Recovery implements AutoCloseable {
     /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger
     /// than this data, so a process that the kernel would kill for that never tries.
     private boolean hasRoomForReplay() {
-        return MemoryCeiling.LIMIT_BYTES == 0 && hasRoomForCopy();
-    }
-
-    /// Whether there is memory for a second copy of the current data.
-    boolean hasRoomForCopy() {
-        return hasRoomFor(dispatch.keyspace().usedMemory());
+        return MemoryCeiling.LIMIT_BYTES == 0 && hasRoomFor(dispatch.keyspace().usedMemory());
     }
 
     /// Whether this much new data can be loaded beside the current data, within `maxmemory` and the memory ceiling.
@@ -480,7 +475,7 @@ public final class Recovery implements AutoCloseable {
     /// Runs a step that loads data or resumes writing the append-only file, and stops the process if the step fails.
     /// After such a failure, the data would be only on disk, or the file would no longer be written. Redis does the
     /// same.
-    void stopIfItFails(Loading loading) throws IOException {
+    private void stopIfItFails(Loading loading) throws IOException {
         try {
             loading.run();
         } catch (IOException | RuntimeException e) {

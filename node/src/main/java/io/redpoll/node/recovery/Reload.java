@@ -45,7 +45,8 @@ public final class Reload {
         this.directory = directory;
     }
 
-    /// Reloads the data from a temporary file.
+    /// Reloads the data from a temporary file. The old data stays until the copy is complete, so a failure changes
+    /// nothing.
     public void throughFile() throws IOException {
         alone(this::reloadThroughFile);
     }
@@ -86,15 +87,7 @@ public final class Reload {
     private void reloadThroughFile() throws IOException {
         var file = TemporaryFile.in(directory.get(), "reload-", "aof");
         try {
-            var pieces = write(file);
-            if (recovery.hasRoomForCopy()) {
-                read(file, pieces);
-            } else {
-                recovery.stopIfItFails(() -> {
-                    dispatch.keyspace().deleteAllLocked();
-                    read(file, pieces);
-                });
-            }
+            read(file, write(file));
         } finally {
             Files.deleteIfExists(file);
         }
@@ -139,7 +132,10 @@ public final class Reload {
     private void read(Path file, List<Integer> pieces) throws IOException {
         var loaded = recovery.newKeyspace();
         try {
-            apply(file, pieces, loaded);
+            loaded.loadLimit().runBesideClients(() -> {
+                apply(file, pieces, loaded);
+                return loaded;
+            });
             dispatch.keyspace().swapWithLocked(loaded);
         } finally {
             loaded.close();

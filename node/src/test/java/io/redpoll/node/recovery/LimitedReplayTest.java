@@ -135,6 +135,20 @@ class LimitedReplayTest {
         }
     }
 
+    @Test
+    void reloadThatDoesNotFitKeepsTheData() throws IOException {
+        try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--enable-debug-command", "yes");
+                var client = new RespClient(master.port)) {
+            client.ask("CONFIG SET stream-node-max-bytes 0");
+            client.ask("EVAL \"for i = 1, 50 do redis.call('XADD', 's', i, string.rep('f', 132000), 1) end"
+                    + " for i = 1, 100 do redis.call('COPY', 's', i) end\" 0");
+            client.ask("CONFIG SET stream-node-max-bytes 4096");
+
+            assertEquals("-ERR Error trying to load the RDB dump", client.ask("DEBUG RELOAD"));
+            assertEquals(":101", client.ask("DBSIZE"));
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"SORT", "EVAL redis.pcall('SORT',unpack(ARGV)) 0"})
     void sortThatDoesNotFitIsNotSkipped(String sort) throws IOException {
