@@ -34,6 +34,9 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// gRPC may queue a task for each frame, and these tasks are not charged.
     static final int FRAMES_AT_ONCE_MAX = 32;
 
+    /// The tasks of a peer's new calls keep these calls alive, also if the connection is closed to make room.
+    static final int CALLS_AT_ONCE_MAX = 4;
+
     private final PeerMemory.Usage usage;
     private final boolean yieldsToTasks;
     private final InboundStreams streams;
@@ -46,6 +49,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     private boolean hasPreface;
     private boolean chargesUnsent;
     private int framesSinceYield;
+    private int callsSinceYield;
     private long queuedHeapBytes;
     private long queuedNativeBytes;
 
@@ -95,6 +99,7 @@ final class InboundFrames extends ChannelDuplexHandler {
             if (length > unread.readableBytes()) {
                 break;
             }
+            int lastId = streams.lastId();
             if (hasPreface && !streams.tryNote(unread)) {
                 context.close();
                 break;
@@ -102,7 +107,9 @@ final class InboundFrames extends ChannelDuplexHandler {
             hasPreface = true;
             var frame = allocate(context, length).writeBytes(unread, length);
             ScopedValue.where(CallCharges.READING, streams).run(() -> context.fireChannelRead(frame));
-            if (yieldsToTasks && ++framesSinceYield == FRAMES_AT_ONCE_MAX) {
+            framesSinceYield += yieldsToTasks ? 1 : 0;
+            callsSinceYield += streams.lastId() == lastId ? 0 : 1;
+            if (isYielding()) {
                 resumeLater(context);
             }
         }
@@ -113,13 +120,18 @@ final class InboundFrames extends ChannelDuplexHandler {
     }
 
     private boolean isYielding() {
-        return framesSinceYield == FRAMES_AT_ONCE_MAX;
+        return framesSinceYield == FRAMES_AT_ONCE_MAX || callsSinceYield == CALLS_AT_ONCE_MAX;
+    }
+
+    private void beginTurn() {
+        framesSinceYield = 0;
+        callsSinceYield = 0;
     }
 
     /// Called on any thread.
     private void resumeLater(ChannelHandlerContext context) {
         context.executor().execute(() -> {
-            framesSinceYield = 0;
+            beginTurn();
             passFrames(context);
             channelReadComplete(context);
         });
@@ -172,7 +184,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         if (!isYielding()) { // the tasks run before the next read
-            framesSinceYield = 0;
+            beginTurn();
         }
         context.fireChannelReadComplete();
         var unsent = context.channel().unsafe().outboundBuffer();

@@ -43,6 +43,11 @@ final class InboundStreams {
         return usage;
     }
 
+    /// The ID of the newest stream that the peer has opened; 0 for none.
+    int lastId() {
+        return lastId;
+    }
+
     /// The task to run once, on any thread, when the call of the newest stream has ended.
     Runnable endOfNewestCall() {
         return endLast;

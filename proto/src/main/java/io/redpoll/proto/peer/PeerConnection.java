@@ -9,6 +9,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.SingleThreadEventLoop;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.redpoll.proto.net.RefusalLog;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -123,6 +124,7 @@ public final class PeerConnection {
         @Override
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
             if (!hasReplied) {
+                RequestCheck.install(PeerConnection.this, context.pipeline().get(Http2ConnectionHandler.class));
                 hasReplied = true;
                 context.writeAndFlush(Unpooled.copiedBuffer("+OK\r\n", StandardCharsets.US_ASCII));
             }

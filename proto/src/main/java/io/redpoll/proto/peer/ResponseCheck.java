@@ -72,10 +72,14 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
             boolean isLast)
             throws Http2Exception {
         if (!isLast) {
-            require(hasOnly(headers, STATUS, "200") && hasOnly(headers, CONTENT_TYPE, "application/grpc"));
+            require(hasOnly(headers, STATUS, "200") && hasGrpcContent(headers));
             require(connection.stream(id).setProperty(answered, true) == null);
         }
         super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
+    }
+
+    static boolean hasGrpcContent(Http2Headers headers) {
+        return hasOnly(headers, CONTENT_TYPE, "application/grpc");
     }
 
     /// Of a repeated header, Netty reads the first value and gRPC the last.

@@ -1,5 +1,11 @@
 package io.redpoll.proto.peer;
 
+import static io.redpoll.proto.peer.Http2Frames.DATA;
+import static io.redpoll.proto.peer.Http2Frames.END_HEADERS;
+import static io.redpoll.proto.peer.Http2Frames.HEADERS;
+import static io.redpoll.proto.peer.Http2Frames.PREFACE;
+import static io.redpoll.proto.peer.Http2Frames.frame;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,8 +17,6 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.Test;
 
 class InboundFramesTest {
-    private static final int DATA = 0;
-
     private int frames;
     private int queuedTasks;
     private int queuedTasksMax;
@@ -20,15 +24,7 @@ class InboundFramesTest {
     @Test
     void theTasksForAServersFramesRunBeforeMuchMoreIsRead() {
         var usage = new PeerMemory(512 << 10).open(true, () -> {});
-        var channel =
-                new EmbeddedChannel(InboundFrames.fromServer(usage, true), new SimpleChannelInboundHandler<ByteBuf>() {
-                    @Override
-                    protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
-                        frames++;
-                        queuedTasksMax = Math.max(queuedTasksMax, ++queuedTasks);
-                        context.executor().execute(() -> queuedTasks--);
-                    }
-                });
+        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, true), new TaskForEachFrame());
         var received = Unpooled.buffer();
         for (int i = 0; i < 1_000; i++) {
             received.writeMedium(1).writeByte(DATA).writeByte(0).writeInt(1).writeByte('x');
@@ -61,5 +57,32 @@ class InboundFramesTest {
         }
         channel.finishAndReleaseAll();
         usage.close();
+    }
+
+    @Test
+    void theTasksForNewCallsRunBeforeManyMoreBegin() {
+        var usage = new PeerMemory(512 << 10).open(true, () -> {});
+        var channel = new EmbeddedChannel(new InboundFrames(usage), new TaskForEachFrame());
+        channel.writeInbound(Unpooled.copiedBuffer(PREFACE, US_ASCII));
+        var received = Unpooled.buffer();
+        for (int i = 0; i < 50; i++) {
+            received.writeBytes(frame(HEADERS, END_HEADERS, 2 * i + 1, new byte[0]));
+        }
+
+        channel.writeInbound(received);
+
+        assertEquals(1 + 50, frames);
+        assertEquals(InboundFrames.CALLS_AT_ONCE_MAX, queuedTasksMax);
+        channel.finishAndReleaseAll();
+        usage.close();
+    }
+
+    private final class TaskForEachFrame extends SimpleChannelInboundHandler<ByteBuf> {
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
+            frames++;
+            queuedTasksMax = Math.max(queuedTasksMax, ++queuedTasks);
+            context.executor().execute(() -> queuedTasks--);
+        }
     }
 }

@@ -1,13 +1,20 @@
 package io.redpoll.proto.peer;
 
+import static io.redpoll.proto.peer.Http2Frames.DATA;
+import static io.redpoll.proto.peer.Http2Frames.END_HEADERS;
+import static io.redpoll.proto.peer.Http2Frames.END_STREAM;
+import static io.redpoll.proto.peer.Http2Frames.GOAWAY;
+import static io.redpoll.proto.peer.Http2Frames.HEADERS;
+import static io.redpoll.proto.peer.Http2Frames.PREFACE;
+import static io.redpoll.proto.peer.Http2Frames.SETTINGS;
+import static io.redpoll.proto.peer.Http2Frames.frame;
+import static io.redpoll.proto.peer.Http2Frames.literals;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.proto.rpc.PeersGrpc;
 import java.io.ByteArrayOutputStream;
@@ -24,13 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ResponseCheckTest {
     private static final String GRPC = ":status=200 content-type=application/grpc";
-    private static final int PREFACE_BYTES = 24;
-    private static final int DATA = 0;
-    private static final int HEADERS = 1;
-    private static final int SETTINGS = 4;
-    private static final int GOAWAY = 7;
-    private static final int END_STREAM = 1;
-    private static final int END_HEADERS = 4;
     private static final int STREAM = 3;
 
     /// Semicolons separate the HEADERS frames.
@@ -114,7 +114,7 @@ class ResponseCheckTest {
                 request.append((char) in.readUnsignedByte());
             }
             out.write("+OK\r\n".getBytes(US_ASCII));
-            in.skipNBytes(PREFACE_BYTES);
+            in.skipNBytes(PREFACE.length());
             out.write(frame(SETTINGS, 0, 0, new byte[0]));
             int type;
             do {
@@ -125,27 +125,5 @@ class ResponseCheckTest {
             out.write(response);
             return in.readAllBytes();
         }
-    }
-
-    /// Encodes `name=value` pairs without compression (RFC 7541, section 6.2.2).
-    private static byte[] literals(String block) {
-        var encoded = new ByteArrayOutputStream();
-        for (var header : block.split(" ", -1)) {
-            encoded.write(0);
-            for (var text : header.split("=", -1)) {
-                encoded.write(text.length());
-                encoded.writeBytes(text.getBytes(US_ASCII));
-            }
-        }
-        return encoded.toByteArray();
-    }
-
-    private static byte[] frame(int type, int flags, int stream, byte[] payload) {
-        return ByteBufUtil.getBytes(Unpooled.buffer()
-                .writeMedium(payload.length)
-                .writeByte(type)
-                .writeByte(flags)
-                .writeInt(stream)
-                .writeBytes(payload));
     }
 }

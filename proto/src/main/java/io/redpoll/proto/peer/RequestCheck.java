@@ -1,0 +1,64 @@
+package io.redpoll.proto.peer;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.util.AsciiString;
+import java.util.regex.Pattern;
+
+/// Closes an incoming connection if a request is not an uncompressed gRPC call. Runs on the connection's event
+/// loop.
+///
+/// gRPC would repeat the wrong header in its error, in up to nine times the size. With header compression, 15
+/// bytes of a request would cause a reply of 15 KB, before any right is checked.
+final class RequestCheck extends Http2FrameListenerDecorator {
+    private static final AsciiString ENCODING = AsciiString.of("grpc-encoding");
+    private static final Pattern PATH = Pattern.compile("/[\\w./]{1,127}");
+
+    /// gRPC's clients send nine.
+    private static final int HEADERS_MAX = 16;
+
+    private final PeerConnection connection;
+
+    private RequestCheck(PeerConnection connection, Http2ConnectionHandler grpc) {
+        super(grpc.decoder().frameListener());
+        this.connection = connection;
+    }
+
+    /// Call it before gRPC's handler gets a frame.
+    static void install(PeerConnection connection, Http2ConnectionHandler grpc) {
+        grpc.decoder().frameListener(new RequestCheck(connection, grpc));
+    }
+
+    /// Netty's decoder calls only this variant, also for frames without a priority.
+    @Override
+    public void onHeadersRead(
+            ChannelHandlerContext context,
+            int id,
+            Http2Headers headers,
+            int dependency,
+            short weight,
+            boolean isExclusive,
+            int padding,
+            boolean isLast)
+            throws Http2Exception {
+        if (!isCall(headers)) {
+            var reason = "its request is not gRPC";
+            connection.refuse(reason);
+            throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, reason);
+        }
+        super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
+    }
+
+    private static boolean isCall(Http2Headers headers) {
+        return headers.size() <= HEADERS_MAX
+                && AsciiString.contentEquals("POST", headers.method())
+                && headers.path() != null
+                && PATH.matcher(headers.path()).matches()
+                && ResponseCheck.hasGrpcContent(headers)
+                && headers.get(ENCODING) == null;
+    }
+}
