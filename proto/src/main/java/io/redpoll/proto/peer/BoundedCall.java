@@ -174,10 +174,15 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         service.onCancel();
     }
 
+    /// gRPC also completes a call that it has ended after an exception. The service must then clean up.
     @Override
     public void onComplete() {
         releaseAll();
-        service.onComplete();
+        if (isClosed) {
+            service.onComplete();
+        } else {
+            service.onCancel();
+        }
     }
 
     private void releaseAll() {

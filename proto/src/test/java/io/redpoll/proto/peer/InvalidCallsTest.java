@@ -1,0 +1,115 @@
+package io.redpoll.proto.peer;
+
+import static io.redpoll.proto.peer.Http2Frames.DATA;
+import static io.redpoll.proto.peer.Http2Frames.END_HEADERS;
+import static io.redpoll.proto.peer.Http2Frames.HEADERS;
+import static io.redpoll.proto.peer.Http2Frames.PREFACE;
+import static io.redpoll.proto.peer.Http2Frames.SETTINGS;
+import static io.redpoll.proto.peer.Http2Frames.frame;
+import static io.redpoll.proto.peer.Http2Frames.literals;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.redpoll.proto.rpc.Announcement;
+import io.redpoll.proto.rpc.ControlGrpc;
+import io.redpoll.proto.rpc.MapUpdate;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.channels.ServerSocketChannel;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class InvalidCallsTest {
+    private static final int WAIT_MS = 20_000;
+    private static final String CALL =
+            ":method=POST :scheme=http :path=/redpoll.control.Control/Watch content-type=application/grpc te=trailers";
+
+    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final PeerServer server = new PeerServer(1024);
+    private final Socket socket = new Socket();
+    private final CompletableFuture<Status> endOfCall = new CompletableFuture<>();
+
+    @BeforeEach
+    void connect() throws IOException {
+        server.offer(new Control());
+        try (var listener =
+                ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
+            socket.connect(listener.getLocalAddress());
+            var channel = new NioSocketChannel(listener.accept());
+            loops.register(channel).addListener(_ -> server.accept(channel, _ -> null, true));
+        }
+        socket.setSoTimeout(WAIT_MS);
+        socket.getInputStream().skipNBytes("+OK\r\n".length());
+        send(PREFACE.getBytes(US_ASCII));
+        send(frame(SETTINGS, 0, 0, new byte[0]));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        socket.close();
+        server.close();
+        loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "POST, wrong",
+        "/redpoll, wrong",
+        "application/grpc, wrong",
+        "te=trailers, grpc-encoding=wrong",
+        "te=trailers, 'many-bin=,,,,,,,,,,,,,,,,'"
+    })
+    void wrongHeaderClosesTheConnection(String right, String wrong) throws IOException {
+        send(frame(HEADERS, END_HEADERS, 1, literals(CALL.replace(right, wrong))));
+
+        assertFalse(new String(socket.getInputStream().readAllBytes(), US_ASCII).contains("wrong"));
+    }
+
+    @Test
+    void serviceLearnsThatAMalformedMessageHasEndedItsCall() throws Exception {
+        send(frame(HEADERS, END_HEADERS, 1, literals(CALL)));
+        send(frame(DATA, 0, 1, new byte[] {0, 0, 0, 0, 2, 0x0a, 5}));
+
+        assertEquals(
+                Status.Code.CANCELLED,
+                endOfCall.get(WAIT_MS, TimeUnit.MILLISECONDS).getCode());
+    }
+
+    private void send(byte[] bytes) throws IOException {
+        socket.getOutputStream().write(bytes);
+    }
+
+    private final class Control extends ControlGrpc.ControlImplBase implements StreamObserver<Announcement> {
+        @Override
+        public StreamObserver<Announcement> watch(StreamObserver<MapUpdate> updates) {
+            return this;
+        }
+
+        @Override
+        public void onNext(Announcement announcement) {}
+
+        @Override
+        public void onError(Throwable failure) {
+            endOfCall.complete(Status.fromThrowable(failure));
+        }
+
+        @Override
+        public void onCompleted() {
+            endOfCall.complete(Status.OK);
+        }
+    }
+}
