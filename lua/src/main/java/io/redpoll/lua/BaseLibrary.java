@@ -289,12 +289,11 @@ public final class BaseLibrary {
             }
             var bytes = LuaNumbers.asString(piece);
             if (bytes == null || bytes.length() == 0) {
-                run.hold(-COPIES_OF_READ_TEXT * text.size());
+                run.hold(-(COPIES_OF_READ_TEXT - 1) * text.size()); // the result is compiled next
                 return LuaString.wrap(text.toByteArray());
             }
-            run.charge(COPIES_OF_READ_TEXT * bytes.length());
+            run.chargeAndHold(COPIES_OF_READ_TEXT * bytes.length());
             text.writeBytes(bytes.bytes());
-            run.hold(COPIES_OF_READ_TEXT * bytes.length());
         }
     }
 

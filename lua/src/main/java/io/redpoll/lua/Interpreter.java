@@ -152,7 +152,9 @@ final class Interpreter {
         frame.tailCalls = 0;
         var call = run.nextCall();
         call.begin(coroutine, function + 1, coroutine.top - function - 1);
+        long held = run.held;
         host.body.run(call);
+        run.held = held;
         run.callDepth--;
         if (coroutine.isYielding) {
             return YIELDED;

@@ -47,11 +47,13 @@ public final class LuaRun {
 
     /// The bytes that counts of the live memory have removed from `memory`.
     private long unreachableBytes;
-    /// Bytes that only the Java variables of host functions refer to, while these functions call back into the script.
+    /// Bytes that only the Java variables of host functions refer to.
     long held;
 
-    /// See [#keep(LuaFunction)].
+    /// See [#keep].
     List<LuaFunction> kept = List.of();
+
+    private long keptBytes;
     /// When `memory` exceeds this threshold, the live memory is counted again.
     private long memoryMark;
 
@@ -236,7 +238,7 @@ public final class LuaRun {
         long allowedBytes =
                 wasRefused ? Math.clamp(memoryMark - memory + wanted, 0, AFTER_REFUSAL_BYTES) : AFTER_REFUSAL_BYTES;
         calls.subList(callDepth, calls.size()).clear(); // an ended call still refers to its coroutine
-        long live = LiveMemory.of(this) + held + Math.max(wanted, 0);
+        long live = LiveMemory.of(this) + held + keptBytes + Math.max(wanted, 0);
         unreachableBytes += Math.max(0, memory - live);
         memory = live;
         long nextMark = quota == null
@@ -257,21 +259,33 @@ public final class LuaRun {
         return isGranted;
     }
 
-    /// Counts bytes that only Java variables refer to while a host function calls back into the script; negative when
-    /// the callback is over. They were already charged, and count as live memory.
+    /// Like [#charge(long)], for memory that the present host function [holds][#hold(long)].
+    public void chargeAndHold(long bytes) {
+        charge(bytes);
+        hold(bytes);
+    }
+
+    /// Counts bytes that only Java variables refer to as live memory, until the present host function ends. They
+    /// were already charged.
+    ///
+    /// @param bytes negative to release them earlier
     public void hold(long bytes) {
         held += bytes;
     }
 
     /// Counts a function that the embedding program keeps as live memory, for the rest of the run.
-    public void keep(LuaFunction function) {
+    ///
+    /// @param moreBytes what the program keeps with it, which is charged here
+    public void keep(LuaFunction function, long moreBytes) {
+        charge(moreBytes);
+        keptBytes += moreBytes;
         if (kept.isEmpty()) {
             kept = new ArrayList<>();
         }
         kept.add(function);
     }
 
-    /// Like [#keep(LuaFunction)], instead of it, for all functions at once. The list is not copied.
+    /// Like [#keep], instead of it, for all functions at once. The list is not copied.
     public void keepAll(List<LuaFunction> functions) {
         kept = functions;
     }

@@ -5,7 +5,7 @@ import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import java.util.Arrays;
 
-/// Builds a string. Its memory is charged to the run before it is allocated.
+/// Builds a string within one host function. Its memory is charged to the run before it is allocated.
 final class ByteText {
     private static final int FIRST_CAPACITY = 64;
     private static final int CAPACITY_MAX = Integer.MAX_VALUE - 16;
@@ -23,7 +23,7 @@ final class ByteText {
     /// @param capacity the expected number of bytes
     ByteText(LuaRun run, long capacity) {
         this.run = run;
-        run.charge(capacity);
+        run.chargeAndHold(capacity);
         this.bytes = new byte[fitting(capacity)];
     }
 
@@ -32,11 +32,6 @@ final class ByteText {
             throw new LuaError("not enough memory");
         }
         return (int) capacity;
-    }
-
-    /// The allocated size in bytes.
-    int capacity() {
-        return bytes.length;
     }
 
     ByteText add(int value) {
@@ -94,6 +89,7 @@ final class ByteText {
             run.checkpoint();
             long capacity = Math.max(needed, Math.min(2L * bytes.length, CAPACITY_MAX));
             run.charge(capacity);
+            run.hold(capacity - bytes.length);
             bytes = Arrays.copyOf(bytes, fitting(capacity));
         }
     }
@@ -103,11 +99,9 @@ final class ByteText {
         if (size == 0) {
             return LuaString.EMPTY;
         }
-        if (size == bytes.length) {
-            run.charge(STRING_BYTES);
-            return LuaString.wrap(bytes);
-        }
-        run.charge(STRING_BYTES + size);
-        return LuaString.copyOf(bytes, 0, size);
+        boolean isFull = size == bytes.length;
+        run.charge(STRING_BYTES + (isFull ? 0L : size));
+        run.hold(-bytes.length);
+        return isFull ? LuaString.wrap(bytes) : LuaString.copyOf(bytes, 0, size);
     }
 }

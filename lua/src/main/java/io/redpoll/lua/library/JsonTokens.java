@@ -198,7 +198,7 @@ final class JsonTokens {
     /// Reads the rest of a string, from the first escape on.
     private void stringWithEscapes(int from) {
         if (decoded.length == 0) {
-            run.charge(json.length);
+            run.chargeAndHold(json.length);
             decoded = new byte[json.length];
         }
         decodedLength = at - from;

@@ -51,7 +51,7 @@ final class LuaPattern {
     LuaPattern(LuaRun run, byte[] source, boolean mayBeAnchored) {
         this.source = source;
         this.end = lengthOfText(source);
-        run.charge(bytes());
+        run.chargeAndHold(bytes());
         kinds = new byte[end + 1];
         repeats = new byte[end + 1];
         values = new int[end + 1];

@@ -150,9 +150,7 @@ final class PatternFunctions {
         }
         var pattern = pattern(call, source, true);
         var replacement = new Replacement(call, subject, pattern, given);
-        call.run().hold(pattern.bytes());
         int count = replacement.run(most);
-        call.run().hold(-pattern.bytes());
         call.push(replacement.text.toLuaString());
         call.push((double) count);
     }
@@ -256,15 +254,9 @@ final class PatternFunctions {
         }
 
         private @Nullable Object computed(int start, int end) {
-            int held = text.capacity();
-            call.run().hold(held);
-            try {
-                return given instanceof LuaTable
-                        ? call.index(given, match.value(0, start, end))
-                        : call.call(given, match.captures(start, end));
-            } finally {
-                call.run().hold(-held);
-            }
+            return given instanceof LuaTable
+                    ? call.index(given, match.value(0, start, end))
+                    : call.call(given, match.captures(start, end));
         }
 
         private void addValue(@Nullable Object value) {

@@ -73,6 +73,8 @@ final class LibraryBoundsTest {
                 "return cmsgpack.unpack('\\221\\0\\255\\255\\255' .. ('\\144'):rep(8000000))",
                 "return cmsgpack.unpack('\\221\\0\\255\\255\\255' .. ('\\145\\1'):rep(4000000))",
                 "return cmsgpack.unpack('\\223\\0\\255\\255\\255' .. ('\\144\\1'):rep(4000000))",
+                "return ('x'):rep(6000000):gsub('(.+)', '%1')",
+                "return ('x'):rep(6000000):match('(.+)[' .. ('c'):rep(150000) .. ']?')",
                 "return ('b'):rep(9000000):gsub('b', '%0%0')",
                 "local t = {} for i = 1, 1000 do t[i] = string.gmatch(('x'):rep(1000000), '.') end",
                 "local t = {} for i = 1, 1000 do t[i] = ('x'):rep(1000000):upper() end",

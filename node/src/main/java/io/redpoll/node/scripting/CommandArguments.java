@@ -44,7 +44,7 @@ final class CommandArguments {
     boolean layOut(HostCall call) {
         int count = call.count();
         if (count >= KEPT_MAX) {
-            call.run().charge((long) ARGUMENT_BYTES * count);
+            call.run().chargeAndHold((long) ARGUMENT_BYTES * count);
         }
         grow(count + 1);
         for (int i = 0; i < count; i++) {

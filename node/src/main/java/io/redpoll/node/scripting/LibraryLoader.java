@@ -286,10 +286,8 @@ final class LibraryLoader {
         if (!isAccepted && entryBytes + bytes > Functions.HEAP_BYTES_MAX) {
             throw raise(call, "the functions' names and descriptions take too much memory");
         }
-        call.run().charge(bytes);
-        call.run().hold(bytes);
+        call.run().keep(body, bytes);
         entryBytes += bytes;
-        call.run().keep(body);
         return new FunctionLibrary.Function(
                 name.toString(), body, flags, description == null ? null : description.toString(), new ScriptHistory());
     }
