@@ -43,7 +43,7 @@ public final class MeasuredHeap {
     /// @param ownerBytes all that the owner has charged, including `newBytes`
     public static boolean allowsGrowth(long ownerBytes, long newBytes) {
         if (ownerBytes / STEP_BYTES > (ownerBytes - newBytes) / STEP_BYTES) {
-            return STEPS.usesAtMost(usedBytesMax() - newBytes);
+            return STEPS.usesAtMost(usedBytesMaxForClients() - newBytes);
         }
         // Charges that are released again never reach a step, but what they leave behind adds up. So they are sampled.
         if (isExhausted || ThreadLocalRandom.current().nextInt(STEP_BYTES) < newBytes) {
@@ -79,7 +79,14 @@ public final class MeasuredHeap {
     public static boolean hasRoomForClient(long newBytes) {
         var owners = Arrays.stream(HeapBudget.values());
         long chargedBytes = owners.mapToLong(HeapBudget::usedBytes).sum();
-        return usesAtMost(Math.min(usedBytesMax(), chargedBytes + HEAP_BYTES / 2) - newBytes);
+        return usesAtMost(Math.min(usedBytesMaxForClients(), chargedBytes + HEAP_BYTES / 2) - newBytes);
+    }
+
+    /// Leaves room for memory that running scripts were granted, and may allocate without another check. A table
+    /// of booleans takes only a fifth of its charge, until it gets numbers.
+    private static long usedBytesMaxForClients() {
+        long grantedBytes = Math.min(HeapBudget.COMMANDS.usedBytes(), HeapBudget.COMMANDS.bytesMax());
+        return Math.min(usedBytesMax(), EXHAUSTED_BYTES - grantedBytes / 5 * 4);
     }
 
     /// The collector keeps two fifths of the heap free, and garbage makes them resident.
