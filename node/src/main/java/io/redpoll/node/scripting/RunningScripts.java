@@ -12,6 +12,7 @@ final class RunningScripts {
 
     /// The script that one thread runs. Only that thread sets it.
     static final class Slot {
+        private final Thread thread = Thread.currentThread();
         private volatile @Nullable RunningScript script;
 
         private Slot() {}
@@ -25,8 +26,9 @@ final class RunningScripts {
         }
     }
 
-    /// Creates a slot for a new thread.
+    /// Creates a slot for the current thread, and removes those of threads that have ended.
     Slot newSlot() {
+        slots.removeIf(former -> !former.thread.isAlive());
         var slot = new Slot();
         slots.add(slot);
         return slot;

@@ -3,10 +3,27 @@ package io.redpoll.node.server;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import io.netty.util.concurrent.FastThreadLocal;
+import java.util.ArrayList;
+import java.util.List;
 
 /// A direct buffer that the connections of one event loop use in turn, because even a pooled allocation takes a good
 /// part of the time of a command. If a connection has kept the buffer or made it too large, a new one takes its place.
 final class ReusedBuffer {
+    /// Netty removes these variables when an event loop ends. A sentinel gets a new loop for each change of its
+    /// group.
+    private static final FastThreadLocal<List<ReusedBuffer>> OF_LOOP = new FastThreadLocal<>() {
+        @Override
+        protected List<ReusedBuffer> initialValue() {
+            return new ArrayList<>();
+        }
+
+        @Override
+        protected void onRemoval(List<ReusedBuffer> all) {
+            all.forEach(ReusedBuffer::release);
+        }
+    };
+
     private final int capacity;
     private final int capacityMax;
     private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
@@ -14,14 +31,20 @@ final class ReusedBuffer {
     ReusedBuffer(int capacity, int capacityMax) {
         this.capacityMax = capacityMax;
         this.capacity = capacity;
+        OF_LOOP.get().add(this);
     }
 
     /// Returns an empty buffer, which the caller must release.
     ByteBuf lend(ByteBufAllocator allocator) {
         if (buffer.capacity() < capacity || buffer.capacity() > capacityMax || buffer.refCnt() > 1) {
-            buffer.release();
+            release();
             buffer = allocator.directBuffer(capacity);
         }
         return buffer.clear().retain();
+    }
+
+    private void release() {
+        buffer.release();
+        buffer = Unpooled.EMPTY_BUFFER;
     }
 }

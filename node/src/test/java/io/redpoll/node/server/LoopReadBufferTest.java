@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -13,6 +14,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -54,6 +56,18 @@ class LoopReadBufferTest {
         } finally {
             loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
         }
+    }
+
+    @Test
+    void bufferIsFreedWhenItsLoopEnds() throws Exception {
+        var allocator = new UnpooledByteBufAllocator(true);
+        var loop = new MultiThreadIoEventLoopGroup(1, Thread.ofPlatform().factory(), NioIoHandler.newFactory());
+        loop.submit(() -> new ReusedBuffer(100, 100).lend(allocator).release()).sync();
+        assertEquals(100, allocator.metric().usedDirectMemory());
+
+        loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
+
+        assertEquals(0, allocator.metric().usedDirectMemory());
     }
 
     private static final class BytesOfEachEvent extends SimpleChannelInboundHandler<ByteBuf> {
