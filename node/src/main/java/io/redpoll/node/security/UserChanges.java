@@ -290,9 +290,13 @@ public final class UserChanges {
 
     /// Begins with the users of the saved cluster map, except for those that were edited in the configuration since it
     /// was last loaded. The edits hold on this node at once, and on the others after [#publishEdits].
-    public void start(ClusterUsers kept, ConfiguredUsers record, CommandTable table) {
+    public synchronized void start(ClusterUsers kept, ConfiguredUsers record, CommandTable table) {
         configured = record;
-        take(kept, table);
+        if (kept.getVersion() == 0) {
+            take(kept, table);
+        } else {
+            apply(kept, table); // their size was checked before they were saved
+        }
     }
 
     private boolean isEdited(String name) {
@@ -334,6 +338,7 @@ public final class UserChanges {
                 record.endEdits();
             }
         } else if (next.getVersion() > agreed.getVersion()) {
+            users.requireLoadable(next.getUsersList(), table);
             apply(next, table);
         }
     }
@@ -349,7 +354,6 @@ public final class UserChanges {
     }
 
     private void apply(ClusterUsers next, CommandTable table) {
-        users.requireLoadable(next.getUsersList(), table);
         var record = configured;
         var lines = record == null ? next.getUsersList() : record.withEdits(next.getUsersList());
         replaceAll(lines.stream().map(line -> List.of(line.split(" "))).toList(), table, null);

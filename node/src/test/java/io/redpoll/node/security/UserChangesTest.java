@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
@@ -149,5 +150,20 @@ class UserChangesTest {
         assertNull(node.changes.loadInCluster(lines, TABLE).join());
         assertEquals(1, node.remove("a"));
         assertEquals(List.of("default"), new Member("node", "a on").enabled());
+    }
+
+    /// The estimate for parsing a rule is higher than the size of its result.
+    @Test
+    void savedUsersAreLoadedWhateverTheirEstimatedSize() throws IOException {
+        var rule = "~" + ",".repeat((int) (HeapBudget.USERS.bytesMax() / 20));
+        agreed = ClusterUsers.newBuilder()
+                .setVersion(1)
+                .addUsers("large on " + rule)
+                .build();
+
+        var member = new Member("first");
+
+        assertTrue(member.enabled().contains("large"));
+        member.remove("large");
     }
 }
