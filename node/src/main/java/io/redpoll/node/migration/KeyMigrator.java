@@ -119,6 +119,12 @@ public final class KeyMigrator implements AutoCloseable {
             this.key = key;
         }
 
+        /// Gives up the copy on the other server, if there is one. In a moving slot, [KeysInDoubt] deletes it.
+        void leaveCopy() {
+            isUnconfirmed |= accepted;
+            accepted = false;
+        }
+
         void release() {
             if (payload != null) {
                 PAYLOAD_BYTES.addAndGet(-payload.capacity());
@@ -301,7 +307,7 @@ public final class KeyMigrator implements AutoCloseable {
             for (int attempt = 2; !changed.isEmpty(); attempt++) {
                 group.forEach(Item::release);
                 if (attempt > ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
-                    deleteCopies(target, changed, progress);
+                    undo(wanted, target, changed, progress);
                     throw new SocketTimeoutException("the keys change faster than they can be sent");
                 }
                 // Frozen keys still expire, and one of them would fail each transaction that has all of them.
@@ -315,7 +321,7 @@ public final class KeyMigrator implements AutoCloseable {
             }
         } catch (Refused e) {
             progress.items.subList(progress.done, end).forEach(Item::release); // the target may stall
-            deleteCopies(target, progress.items.subList(progress.done, end), progress);
+            undo(wanted, target, progress.items.subList(progress.done, end), progress);
             throw e;
         } finally {
             for (var item : progress.items.subList(progress.done, end)) {
@@ -447,8 +453,8 @@ public final class KeyMigrator implements AutoCloseable {
         return ceiling == 0 || payloadBytes <= ceiling / 8;
     }
 
-    /// Sends the keys that exist. Copies that were sent before are deleted if the key does not exist any more or if the
-    /// other server refuses its new value.
+    /// Sends the keys that exist. Copies that were sent before are deleted if the key does not exist any more.
+    /// They are treated as in [#undo] if the other server refuses the new value.
     private @Nullable String send(MigrateOptions wanted, MigrationTarget target, List<Item> items, Progress progress)
             throws IOException {
         for (var item : items) {
@@ -465,6 +471,8 @@ public final class KeyMigrator implements AutoCloseable {
             error = error == null ? refused : error;
             if (item.payload != null && refused == null) {
                 item.accepted = true;
+            } else if (item.payload != null && wanted.replace()) {
+                item.leaveCopy();
             } else if (item.accepted) {
                 old.add(item);
             }
@@ -473,15 +481,23 @@ public final class KeyMigrator implements AutoCloseable {
         return error == null ? refused : error;
     }
 
+    /// Deletes the copies of keys that stay here. With REPLACE, a copy may be the only one: the other server may
+    /// be this node, or may send the same key here. So it is left, as in Redis.
+    private void undo(MigrateOptions wanted, MigrationTarget target, List<Item> items, Progress progress)
+            throws IOException {
+        if (wanted.replace()) {
+            items.forEach(Item::leaveCopy);
+        } else {
+            deleteCopies(target, items, progress);
+        }
+    }
+
     /// Deletes the copies on the other server, because this node keeps the keys or because they no longer exist.
     private @Nullable String deleteCopies(MigrationTarget target, List<Item> items, Progress progress)
             throws IOException {
         var copies = items.stream().filter(item -> item.accepted).toList();
         if (mayBeReplaced(progress)) {
-            for (var item : copies) {
-                item.accepted = false;
-                item.isUnconfirmed = true;
-            }
+            copies.forEach(Item::leaveCopy);
             return null;
         }
         boolean isCluster = dispatch.state().is(ServingState.CLUSTER);

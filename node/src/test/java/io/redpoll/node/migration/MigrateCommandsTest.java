@@ -373,4 +373,23 @@ class MigrateCommandsTest {
         }
         assertEquals("$v", there.ask("GET k"));
     }
+
+    /// If the other server is this node, or has sent the key here, the copy is the only one.
+    @Test
+    void failedMigrationWithReplaceLeavesTheCopy() throws IOException {
+        here.ask("SET k old");
+        try (var writer = new RespClient(node.port());
+                var relay = new Relay(other.port(), () -> {
+                    if (there.ask("GET k").equals(writer.ask("GET k"))) {
+                        writer.ask("SET k new");
+                        there.ask("CONFIG SET maxmemory 1");
+                    }
+                })) {
+            var reply = here.ask("MIGRATE 127.0.0.1 " + relay.port() + " k 0 20000 REPLACE AUTH secret");
+            assertTrue(reply.contains("OOM"), reply);
+        }
+
+        assertEquals("$new", here.ask("GET k"));
+        assertEquals("$old", there.ask("GET k"));
+    }
 }
