@@ -70,7 +70,7 @@ public final class ResetCommands implements Family {
 
     private @Nullable String reset(ControlLink link) {
         try {
-            var keysLeft = member.isLeading() ? deleteOldCopies.apply(ShardMember.HAS_KEYS) : null;
+            var keysLeft = refusalForKeys();
             if (keysLeft != null) {
                 return keysLeft;
             }
@@ -91,6 +91,14 @@ public final class ResetCommands implements Family {
             Thread.currentThread().interrupt();
             return "interrupted";
         }
+    }
+
+    private @Nullable String refusalForKeys() {
+        if (member.isLeading()) {
+            return deleteOldCopies.apply(ShardMember.HAS_KEYS);
+        }
+        boolean awaitsElection = member.data().state().slots().isMaster();
+        return awaitsElection && member.data().keys() > 0 ? ShardMember.HAS_KEYS : null;
     }
 
     private @Nullable String leaveMap(ControlLink link) throws IOException {

@@ -2,6 +2,7 @@ package io.redpoll.node.migration;
 
 import static io.redpoll.proto.cluster.SlotRanges.range;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
@@ -12,8 +13,10 @@ import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.DeleteCopiesRequest;
 import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.SlotData;
 import io.redpoll.proto.rpc.SlotReceiverGrpc;
 import io.redpoll.proto.rpc.SlotTransfer;
@@ -203,6 +206,16 @@ class FormerSlotsTest {
         assertEquals(
                 "-ERR CLUSTER RESET can't be called with master nodes containing keys", client.ask("CLUSTER RESET"));
         assertEquals(Integer.toString(KEYS), keys());
+    }
+
+    @Test
+    void aMasterWithKeysIsNotResetDuringAnElection() throws IOException {
+        var election =
+                PromiseRequest.newBuilder().setEpoch(2).setCoordinator(OTHER).build();
+        assertTrue(ShardGrpc.newBlockingStub(channel).promise(election).getGranted());
+
+        assertEquals(
+                "-ERR CLUSTER RESET can't be called with master nodes containing keys", client.ask("CLUSTER RESET"));
     }
 
     /// `redis-cli --cluster del-node` and `cluster-cli remove` both remove a node from the cluster before they reset
