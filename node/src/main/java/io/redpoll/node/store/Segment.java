@@ -220,19 +220,22 @@ final class Segment {
     }
 
     /// Inserts an entry into its home bucket, or into the next one with room. There must be room.
+    ///
+    /// A marked bucket is full. Copies of a table pass many of them, because they insert in hash order.
     static void insert(long word, long tag, long record) {
         int buckets = buckets(word);
         int bucket = home(tag, buckets);
         while (true) {
             long address = bucketAddress(word, bucket);
-            for (int i = 0; i < BUCKET_BYTES; i += 8) {
-                long before = Memory.getLong(address + i);
-                if (record(before) == 0) {
-                    Memory.putLong(address + i, entry(tag, record) | (before & OVERFLOWED));
-                    return;
+            if (!isOverflowed(address)) {
+                for (int i = 0; i < BUCKET_BYTES; i += 8) {
+                    if (Memory.getLong(address + i) == 0) {
+                        Memory.putLong(address + i, entry(tag, record));
+                        return;
+                    }
                 }
+                Memory.putLong(address, Memory.getLong(address) | OVERFLOWED);
             }
-            Memory.putLong(address, Memory.getLong(address) | OVERFLOWED);
             bucket = bucket + 1 == buckets ? 0 : bucket + 1;
         }
     }
