@@ -9,6 +9,7 @@ import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.rdb.RdbFileWriter;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
+import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
@@ -200,7 +201,7 @@ public final class Rewriter implements AutoCloseable {
             }
         } catch (IOException | RuntimeException | Error e) {
             failed = true;
-            LOG.log(Level.WARNING, "The append-only file was not rewritten: {0}", e.getMessage());
+            LOG.log(Level.WARNING, "The append-only file was not rewritten: {0}", ErrorText.of(e));
         } finally {
             end(failed);
         }
