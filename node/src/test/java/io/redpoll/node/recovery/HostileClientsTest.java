@@ -201,7 +201,9 @@ class HostileClientsTest {
                     () -> "the node took " + peakMb + " MB");
             Await.until(
                     "the last script ends", SCRIPT_ENDS, () -> peer.ask("PING").equals("+PONG"));
-            // Computing the digest reads every value.
+            // A digest locks all slots while it reads every value, which would keep the replica from catching up.
+            long offset = peer.info("master_repl_offset");
+            Await.until("the replica has caught up", () -> other.info("master_repl_offset") >= offset);
             try {
                 Await.until("the same data on the replica", () -> digest(peer).equals(digest(other)));
             } catch (AssertionError e) {

@@ -3,7 +3,7 @@ package io.redpoll.node.scripting;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.netty.util.internal.PlatformDependent;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.proto.process.HeapBudget;
@@ -301,8 +301,11 @@ class LongScriptTest {
         }
     }
 
+    /// A queue of this size is not pooled. The pools keep a varying number of free chunks, so they are not
+    /// counted.
     private static void assertRefusedTransactionsAreFreed(RespClient client) throws IOException {
-        long before = PlatformDependent.usedDirectMemory();
+        var unpooled = UnpooledByteBufAllocator.DEFAULT.metric();
+        long before = unpooled.usedDirectMemory();
         for (int i = 0; i < 20; i++) {
             client.ask("MULTI");
             client.ask("SET k " + "v".repeat(MEGABYTE));
@@ -310,7 +313,7 @@ class LongScriptTest {
             var reply = client.ask("EXEC");
             assertTrue(reply.contains("BUSY"), reply);
         }
-        Await.until("the buffers are free", () -> PlatformDependent.usedDirectMemory() < before + 10 * MEGABYTE);
+        Await.until("the buffers are free", () -> unpooled.usedDirectMemory() < before + 10 * MEGABYTE);
     }
 
     @Test
