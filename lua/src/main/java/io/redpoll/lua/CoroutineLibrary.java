@@ -100,11 +100,11 @@ final class CoroutineLibrary {
             coroutine.push(value);
             isDone = false;
             protection.restore();
-        } catch (RuntimeException stoppedOrOfTheHost) {
-            coroutine.status = Coroutine.Status.DEAD;
-            coroutine.unwind(0, 1);
-            throw stoppedOrOfTheHost;
         } finally {
+            if (coroutine.status == Coroutine.Status.RUNNING || coroutine.status == Coroutine.Status.NORMAL) {
+                coroutine.status = Coroutine.Status.DEAD; // the run was stopped, or the host has thrown
+                coroutine.unwind(0, 1);
+            }
             coroutine.isYielding = false;
             coroutine.resumer = null;
         }

@@ -65,6 +65,7 @@ final class Interpreter {
         var coroutine = run.current;
         int at = coroutine.top;
         var protection = new ProtectedCallState(run, at);
+        boolean hasReturned = false;
         try {
             coroutine.reserve(arguments.length + 1);
             coroutine.push(function);
@@ -74,14 +75,14 @@ final class Interpreter {
             call(run, coroutine, at, ALL_RESULTS);
             var results = java.util.Arrays.copyOfRange(coroutine.stack, at, coroutine.top);
             coroutine.top = at;
+            hasReturned = true;
             return results;
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var error = protection.translate(failure);
-            protection.restore();
-            throw error;
-        } catch (RuntimeException stoppedOrOfTheHost) {
-            protection.restore();
-            throw stoppedOrOfTheHost;
+            throw protection.translate(failure);
+        } finally {
+            if (!hasReturned) {
+                protection.restore();
+            }
         }
     }
 

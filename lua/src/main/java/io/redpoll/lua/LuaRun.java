@@ -213,12 +213,13 @@ public final class LuaRun {
         }
     }
 
-    /// Accounts for memory that is about to be allocated or, if `bytes` is negative, freed.
+    /// Accounts for memory that is about to be allocated.
     ///
     /// The memory that is really live is measured only when the running total reaches the limit or the quota.
     ///
     /// @throws LuaError "not enough memory"
     public void charge(long bytes) {
+        assert bytes >= 0;
         memory += bytes;
         if (memory > memoryMark) {
             countMemory(bytes);

@@ -409,7 +409,7 @@ public final class LuaTable {
             throw run.error("table overflow");
         }
         long bytes = slotBytes(arrayCount, hashCount == 0 ? 0 : 1 << bits);
-        run.charge(OBJECT_BYTES + bytes - bytes());
+        run.charge(Math.max(0, OBJECT_BYTES + bytes - bytes())); // only a count finds freed memory
         if (nodes == NO_NODE && arrayCount >= array.length) {
             allocate(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
             return;

@@ -25,6 +25,8 @@ final class ProtectedCallState {
 
     /// Converts a Java exception to an error of the script, with its position. The frames must be the same as when it
     /// was thrown.
+    ///
+    /// @throws LuaStopped if the run is stopped while the memory of the message is counted
     LuaError translate(Throwable failure) {
         var error = switch (failure) {
             case LuaError own -> run.counted(own);

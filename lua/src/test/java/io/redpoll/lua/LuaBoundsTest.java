@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -335,5 +337,37 @@ final class LuaBoundsTest {
         coroutine.reserve(old.length);
 
         assertNull(old[1]);
+    }
+
+    @Test
+    void stoppedResizeOfATableFreesNoMemory() {
+        var table = new LuaTable(LuaRun.forSetUp(), 1_000, 0);
+        table.put(LuaRun.forSetUp(), 1_000, LuaString.EMPTY);
+        var run = Scripts.run();
+        long before = run.allocatedBytes();
+        run.stop();
+
+        assertThrows(LuaStopped.class, () -> table.resize(run, 0, 1));
+
+        assertEquals(before, run.allocatedBytes());
+    }
+
+    /// An open variable would let a library keep the whole run alive.
+    @ParameterizedTest
+    @ValueSource(strings = {"body()", "coroutine.wrap(body)()"})
+    void variablesAreClosedIfARunIsStoppedWhileItsErrorIsCounted(String call) {
+        var run = Scripts.run(MEMORY_MAX);
+        var kept = new ArrayList<LuaClosure>();
+        var fail = new HostFunction(host -> {
+            kept.add((LuaClosure) Objects.requireNonNull(host.at(1)));
+            run.charge(MEMORY_MAX - run.memory());
+            run.stop();
+            throw new LuaError("failed");
+        });
+        var source = "local fail = ... local function body() local x fail(function() return x end) end " + call;
+
+        assertThrows(LuaStopped.class, () -> run.call(run.load(Scripts.compile(source)), fail));
+
+        assertNull(kept.getFirst().upvalues[0].owner());
     }
 }
