@@ -144,6 +144,9 @@ public final class FunctionCommands implements Family {
         int keys = ScriptArguments.keys(call);
         ScriptArguments.requireRoom(call, memoryMax.getAsLong());
         requireLoaded(library);
+        if (!call.isFromServer()) {
+            ScriptQuota.requireRoomForVariables();
+        }
         scripts.run(call, function.name(), function.flags(), mustRead, function.history(), new Scripts.Body() {
             @Override
             public boolean isFunction() {

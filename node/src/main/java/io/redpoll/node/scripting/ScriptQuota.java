@@ -44,6 +44,16 @@ final class ScriptQuota implements MemoryQuota {
         }
     }
 
+    /// Checks the real heap before some calls of functions. A small call is not charged, but its library may keep
+    /// what it allocates.
+    ///
+    /// @throws CommandException if memory that no count has found fills the heap
+    static void requireRoomForVariables() {
+        if (!MeasuredHeap.allowsGrowth(FREE_BYTES / 8, FREE_BYTES / 8)) {
+            throw CommandException.NEEDS_TOO_MUCH;
+        }
+    }
+
     private void require(long bytes, long newBytes) {
         if (bytes > FREE_BYTES && !tryResize(bytes, newBytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
