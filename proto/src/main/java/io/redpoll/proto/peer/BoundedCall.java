@@ -1,5 +1,6 @@
 package io.redpoll.proto.peer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -11,19 +12,18 @@ import io.grpc.Status;
 import io.redpoll.proto.process.HeapBudget;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.logging.Level;
 import java.util.logging.Logger;
-import org.jspecify.annotations.Nullable;
 
 /// Stands between gRPC and a service, and charges the messages of one call: requests before they are parsed, and
 /// replies that the peer does not read.
 ///
-/// A request that does not fit closes the connection. The call alone cannot be closed, because
-/// another thread may be sending on it.
+/// A request that does not fit closes the connection. A malformed one, or an exception of the service, ends the
+/// call.
 final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// The size limit for requests that carry neither data nor a cluster map.
     private static final int SMALL_REQUEST_BYTES_MAX = 256 << 10;
@@ -53,23 +53,17 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     private static final int RETRY_MS = 10;
 
-    /// These log each exception that ends a call. Kept in a field, because a logger without references loses its
-    /// filter.
-    private static final List<Logger> EXECUTOR_LOGS = List.of(
-            Logger.getLogger("io.grpc.internal.SerializingExecutor"),
-            Logger.getLogger("io.grpc.internal.SerializeReentrantCallsDirectExecutor"));
-
-    static {
-        EXECUTOR_LOGS.forEach(log -> log.setFilter(entry -> !isCausedByPeer(entry.getThrown())));
-    }
+    private static final Logger LOG = Logger.getLogger(BoundedCall.class.getName());
 
     private final PeerConnection connection = PeerConnection.current();
     private final PeerMemory.Usage usage = connection.usage();
     private final AtomicLong unsentBytes = new AtomicLong();
     private final MethodDescriptor<Q, R> method;
-    private final ServerCall<InputStream, R> call;
+    private final Replies replies;
     private final boolean isReplication;
-    private final ServerCall.Listener<Q> service;
+
+    /// Dropped at the end of the call, because it may refer to a request, and the peer can keep the stream open.
+    private ServerCall.Listener<Q> service;
 
     /// The size of the large replies that wait in buffers; negative after the call.
     private final AtomicLong replyBytes = new AtomicLong();
@@ -83,10 +77,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     @SuppressWarnings("unchecked") // a ServerCall has no requests, only their type
     BoundedCall(ServerMethodDefinition<Q, R> definition, ServerCall<InputStream, R> call, Metadata headers) {
-        this.call = call;
+        replies = new Replies((ServerCall<Q, R>) call);
         method = definition.getMethodDescriptor();
         isReplication = method.getFullMethodName().equals("redpoll.shard.Replication/Stream");
-        service = definition.getServerCallHandler().startCall(new Replies((ServerCall<Q, R>) call), headers);
+        service = definition.getServerCallHandler().startCall(replies, headers);
     }
 
     @Override
@@ -99,9 +93,8 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             if (!isRefused && !isClosed) {
                 service.onMessage(parse(encoded));
             }
-        } catch (InvalidProtocolBufferException malformed) {
-            isRefused = true;
-            throw Status.INTERNAL.withCause(malformed).asRuntimeException(); // gRPC ends the call
+        } catch (InvalidProtocolBufferException | RuntimeException thrown) {
+            fail(thrown);
         } catch (IOException refused) {
             isRefused = true;
             connection.refuse("bad request for " + method.getFullMethodName() + ": " + refused.getMessage());
@@ -112,8 +105,17 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         }
     }
 
-    private static boolean isCausedByPeer(@Nullable Throwable thrown) {
-        return thrown != null && thrown.getCause() instanceof InvalidProtocolBufferException;
+    /// Ends the call. If the exception reached gRPC, it would do so while another thread may be sending.
+    private void fail(Exception thrown) {
+        isRefused = true;
+        boolean isMalformed = thrown instanceof InvalidProtocolBufferException
+                || thrown.getCause() instanceof InvalidProtocolBufferException;
+        if (!isMalformed) {
+            LOG.log(Level.SEVERE, "A call of " + method.getFullMethodName() + " has failed", thrown);
+        }
+        replies.end(
+                Status.UNKNOWN.withDescription(isMalformed ? "malformed request" : "the call has failed"),
+                new Metadata());
     }
 
     private Q parse(InputStream encoded) throws IOException {
@@ -154,50 +156,73 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     @Override
     public void onHalfClose() {
-        if (!isRefused) {
-            service.onHalfClose();
+        try {
+            if (!isRefused) {
+                service.onHalfClose();
+            }
+        } catch (RuntimeException thrown) {
+            fail(thrown);
         }
     }
 
     @Override
     public void onReady() {
-        if (call.isReady() && replyBytes.get() > 0) {
+        if (replies.isReady() && replyBytes.get() > 0) {
             usage.charge(0, -replyBytes.getAndSet(0));
         }
         releaseUnsent();
-        service.onReady();
+        try {
+            service.onReady();
+        } catch (RuntimeException thrown) {
+            fail(thrown);
+        }
     }
 
     @Override
     public void onCancel() {
-        releaseAll();
-        service.onCancel();
+        releaseAll().onCancel();
     }
 
-    /// gRPC also completes a call that it has ended after an exception. The service must then clean up.
+    /// A call that has [failed][#fail] is complete, too. The service must then clean up.
     @Override
     public void onComplete() {
-        releaseAll();
         if (isClosed) {
-            service.onComplete();
+            releaseAll().onComplete();
         } else {
-            service.onCancel();
+            onCancel();
         }
     }
 
-    private void releaseAll() {
+    /// @return the service, for its last callback
+    private ServerCall.Listener<Q> releaseAll() {
         releaseDownTo(0);
         releaseUnsent();
         usage.charge(0, -replyBytes.getAndSet(Long.MIN_VALUE));
+        var former = service;
+        service = new EndedCall<>();
+        return former;
     }
 
     private void releaseUnsent() {
         usage.charge(-unsentBytes.getAndSet(0), 0);
     }
 
+    private static final class EndedCall<Q> extends ServerCall.Listener<Q> {}
+
+    /// The lock keeps the end of the call from freeing the buffer into which another thread writes a reply.
     private final class Replies extends SimpleForwardingServerCall<Q, R> {
+        @GuardedBy("this")
+        private boolean hasEnded;
+
         Replies(ServerCall<Q, R> call) {
             super(call);
+        }
+
+        @Override
+        public synchronized void sendHeaders(Metadata headers) {
+            if (!hasEnded) {
+                super.sendHeaders(headers);
+            }
         }
 
         @Override
@@ -214,13 +239,24 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
                 unsentBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);
                 usage.charge(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
             }
-            super.sendMessage(reply);
+            synchronized (this) {
+                if (!hasEnded) {
+                    super.sendMessage(reply);
+                }
+            }
         }
 
         @Override
         public void close(Status status, Metadata trailers) {
             isClosed = true;
-            super.close(status, trailers);
+            end(status, trailers);
+        }
+
+        synchronized void end(Status status, Metadata trailers) {
+            if (!hasEnded) {
+                hasEnded = true;
+                super.close(status, trailers);
+            }
         }
     }
 }

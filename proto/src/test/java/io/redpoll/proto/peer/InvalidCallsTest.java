@@ -10,8 +10,12 @@ import static io.redpoll.proto.peer.Http2Frames.literals;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -20,13 +24,21 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.redpoll.proto.rpc.Announcement;
 import io.redpoll.proto.rpc.ControlGrpc;
 import io.redpoll.proto.rpc.MapUpdate;
+import io.redpoll.testing.Await;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.channels.ServerSocketChannel;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,6 +47,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class InvalidCallsTest {
     private static final int WAIT_MS = 20_000;
+    private static final byte[] MALFORMED = {0, 0, 0, 0, 2, 0x0a, 5};
     private static final String CALL =
             ":method=POST :scheme=http :path=/redpoll.control.Control/Watch content-type=application/grpc te=trailers";
 
@@ -42,6 +55,7 @@ class InvalidCallsTest {
     private final PeerServer server = new PeerServer(1024);
     private final Socket socket = new Socket();
     private final CompletableFuture<Status> endOfCall = new CompletableFuture<>();
+    private final CompletableFuture<WeakReference<Control>> stateOfCall = new CompletableFuture<>();
 
     @BeforeEach
     void connect() throws IOException {
@@ -81,12 +95,76 @@ class InvalidCallsTest {
 
     @Test
     void serviceLearnsThatAMalformedMessageHasEndedItsCall() throws Exception {
-        send(frame(HEADERS, END_HEADERS, 1, literals(CALL)));
-        send(frame(DATA, 0, 1, new byte[] {0, 0, 0, 0, 2, 0x0a, 5}));
+        assertEquals(Status.Code.CANCELLED, sendMalformedCall().getCode());
+    }
 
-        assertEquals(
-                Status.Code.CANCELLED,
-                endOfCall.get(WAIT_MS, TimeUnit.MILLISECONDS).getCode());
+    @Test
+    void malformedMessageIsNotLogged() throws Exception {
+        var log = new ByteArrayOutputStream();
+        var handler = new StreamHandler(log, new SimpleFormatter());
+        Logger.getLogger("").addHandler(handler);
+        try {
+            sendMalformedCall();
+        } finally {
+            Logger.getLogger("").removeHandler(handler);
+            handler.close();
+        }
+
+        assertFalse(log.toString(US_ASCII).contains("InvalidProtocolBufferException"));
+    }
+
+    @Test
+    void streamThatThePeerLeavesOpenKeepsNothingOfItsEndedCall() throws Exception {
+        sendMalformedCall();
+
+        Await.until("the service's state is collected", () -> {
+            System.gc();
+            return stateOfCall.join().refersTo(null);
+        });
+    }
+
+    /// gRPC would free the buffer of the reply.
+    @Test
+    void malformedMessageWaitsForTheReplyThatIsBeingWritten() throws Exception {
+        var isWriting = new CompletableFuture<Void>();
+        var mayContinue = new CompletableFuture<Void>();
+        var watch = ControlGrpc.getWatchMethod();
+        var slow = new MethodDescriptor.Marshaller<MapUpdate>() {
+            @Override
+            public InputStream stream(MapUpdate update) {
+                isWriting.complete(null);
+                mayContinue.join();
+                return watch.streamResponse(update);
+            }
+
+            @Override
+            public MapUpdate parse(InputStream encoded) {
+                return watch.parseResponse(encoded);
+            }
+        };
+        server.offer(() -> ServerServiceDefinition.builder(ControlGrpc.SERVICE_NAME)
+                .addMethod(
+                        watch.toBuilder().setResponseMarshaller(slow).build(),
+                        ServerCalls.asyncBidiStreamingCall(updates -> {
+                            Thread.startVirtualThread(() -> updates.onNext(MapUpdate.getDefaultInstance()));
+                            return new Control();
+                        }))
+                .build());
+        send(frame(HEADERS, END_HEADERS, 1, literals(CALL)));
+        isWriting.get(WAIT_MS, TimeUnit.MILLISECONDS);
+
+        send(frame(DATA, 0, 1, MALFORMED));
+
+        assertThrows(TimeoutException.class, () -> endOfCall.get(300, TimeUnit.MILLISECONDS));
+        mayContinue.complete(null);
+        endOfCall.get(WAIT_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /// @return the status that the service gets
+    private Status sendMalformedCall() throws Exception {
+        send(frame(HEADERS, END_HEADERS, 1, literals(CALL)));
+        send(frame(DATA, 0, 1, MALFORMED));
+        return endOfCall.get(WAIT_MS, TimeUnit.MILLISECONDS);
     }
 
     private void send(byte[] bytes) throws IOException {
@@ -96,7 +174,9 @@ class InvalidCallsTest {
     private final class Control extends ControlGrpc.ControlImplBase implements StreamObserver<Announcement> {
         @Override
         public StreamObserver<Announcement> watch(StreamObserver<MapUpdate> updates) {
-            return this;
+            var state = new Control();
+            stateOfCall.complete(new WeakReference<>(state));
+            return state;
         }
 
         @Override

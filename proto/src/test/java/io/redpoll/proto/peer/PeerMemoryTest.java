@@ -35,7 +35,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -107,7 +106,7 @@ class PeerMemoryTest {
     }
 
     @Test
-    void streamsThatAreNoCallsAreCharged() throws IOException {
+    void streamsThatAreNoCallsCloseOnlyTheirConnection() throws IOException {
         var frames = new GrpcFrames();
         for (int i = 0; i < 120; i++) {
             frames.request("GET", "/");
@@ -134,23 +133,6 @@ class PeerMemoryTest {
         var request = LeadRequest.newBuilder().setMap(map).build();
         assertOnlySenderIsClosed(
                 new GrpcFrames().call("redpoll.shard.Shard/Lead").message(request.toByteArray()));
-    }
-
-    @Test
-    void malformedRequestIsNotLogged() throws Exception {
-        mayDeliver.complete(true);
-        connect(new GrpcFrames().call(DELIVER).message(new byte[0]));
-        Await.until("a call has begun", () -> delivered.get() == 1);
-        var log = Logger.getLogger("io.grpc.internal.SerializingExecutor");
-        var filter = log.getFilter();
-        var isLogged = new CompletableFuture<Boolean>();
-        log.setFilter(entry -> !isLogged.complete(filter == null || filter.isLoggable(entry)));
-        try {
-            connect(new GrpcFrames().call(DELIVER).message(new byte[] {10, 99}));
-            assertEquals(false, isLogged.get(20, TimeUnit.SECONDS));
-        } finally {
-            log.setFilter(filter);
-        }
     }
 
     @Test
