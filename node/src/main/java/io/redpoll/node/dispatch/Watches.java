@@ -56,8 +56,9 @@ final class Watches {
         reassess();
     }
 
+    /// The name counts twice, because the map keeps the copy of the first watcher, which may have left.
     private static long heapBytes(NamedKey watched) {
-        return (long) KEY_HEAP_BYTES + watched.name.length;
+        return KEY_HEAP_BYTES + 2L * watched.name.length;
     }
 
     synchronized void unwatch(Transaction transaction) {

@@ -36,7 +36,7 @@ public final class WatchingSentinels {
         private final StreamObserver<StatusReply> replies;
 
         /// Completed with the outcome of the hand-over that this sentinel was asked for.
-        private volatile CompletableFuture<HandOverReply> outcome = new CompletableFuture<>();
+        private volatile CompletableFuture<HandOverReply> outcome = CompletableFuture.completedFuture(gone());
 
         private boolean isEnded;
 

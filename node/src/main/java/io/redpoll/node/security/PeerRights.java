@@ -1,5 +1,6 @@
 package io.redpoll.node.security;
 
+import com.google.common.base.Ascii;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.proto.peer.PeerLogin;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /// The built-in user of `cluster-secret` has all rights. If that secret is set, no other user may use the services that
 /// are only for the members of a cluster.
 public final class PeerRights {
+    /// A refusal is not charged while it waits for the peer.
+    private static final int NAME_LENGTH_MAX = 64;
+
     /// The kind of process, with the commands of which a user must have one for each right.
     public enum ServerKind {
         NODE(Map.of(
@@ -78,7 +82,8 @@ public final class PeerRights {
         boolean exists = users.find(user.name()) == user;
         return exists && mayRunAny(names, user.account()::mayRun)
                 ? null
-                : "NOPERM User " + user.name() + " has no permissions to run the '" + names.getFirst() + "' command";
+                : "NOPERM User " + Ascii.truncate(user.name(), NAME_LENGTH_MAX, "...")
+                        + " has no permissions to run the '" + names.getFirst() + "' command";
     }
 
     private boolean mayRunAny(List<String> names, Predicate<Command> mayRun) {
