@@ -139,6 +139,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Whether [#close()] was called. From another thread, that only submits a task, which may wait for long.
     private volatile boolean isCloseRequested;
 
+    // These tasks are queued only once, because they would pile up for all clients while the event loop is busy.
+    private volatile boolean isCareQueued;
+    private volatile boolean isCloseQueued;
+
     /// Whether the client came when there were too many, so that it stays only if it is another process of Redpoll.
     private boolean isSurplus;
 
@@ -210,9 +214,18 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         return isIdle() || outputBytes() > 0;
     }
 
+    /// Runs [#care()] on the event loop. Called by one other thread.
+    void careSoon() {
+        if (!isCareQueued) {
+            isCareQueued = true;
+            execute(this::care);
+        }
+    }
+
     /// Closes the client if it has been idle for too long or has too many unread replies. Called once a second if
     /// [#needsCare()].
     void care() {
+        isCareQueued = false;
         if (postponed != null) {
             return;
         }
@@ -784,7 +797,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void closeAfterCommand() {
+        if (isCloseQueued) {
+            return;
+        }
+        isCloseQueued = true;
         execute(() -> {
+            isCloseQueued = false;
             closesAfterCommand = true;
             var waiting = session.waiting();
             if (waiting == null) {

@@ -50,7 +50,7 @@ final class ClientLimitEnforcer {
     private void care() {
         for (var session : sessions.all()) {
             if (session.connection() instanceof ClientConnection connection && connection.needsCare()) {
-                connection.execute(connection::care);
+                connection.careSoon();
             }
         }
     }

@@ -11,7 +11,11 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.local.LocalChannel;
+import io.netty.channel.local.LocalIoHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.redpoll.node.command.ReplyGate;
@@ -250,5 +254,27 @@ class ClientConnectionTest {
     private static void care(EmbeddedChannel channel) {
         channel.pipeline().get(ClientConnection.class).care();
         channel.runPendingTasks();
+    }
+
+    @Test
+    void tasksForAClientDoNotPileUpWhileItsEventLoopIsBusy() {
+        var loops = new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
+        var loop = (SingleThreadEventLoop) loops.next();
+        var channel = new LocalChannel();
+        loop.register(channel).syncUninterruptibly();
+
+        var queued = loop.submit(() -> {
+            var connection = new ClientConnection(
+                    channel, User.UNRESTRICTED, () -> 0, ServerLimits.DEFAULT, sessions, ReplyGate.OPEN, runner);
+            for (int i = 0; i < 100; i++) {
+                connection.careSoon();
+                connection.closeAfterCommand();
+            }
+            int count = loop.pendingTasks();
+            loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            return count;
+        });
+
+        assertEquals(2, queued.syncUninterruptibly().getNow());
     }
 }
