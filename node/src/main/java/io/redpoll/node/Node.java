@@ -541,14 +541,12 @@ public final class Node implements AutoCloseable {
         return table;
     }
 
-    /// Listens on the new addresses and ports. Refused in a cluster, because the other nodes know this node by its
-    /// address.
+    /// Listens on the new addresses and ports. In a cluster, the other nodes know this node by its port.
     private void move(ServerConfig to) throws ConfigException {
-        if (!state.isClusterEnabled()) {
-            server.move(to);
-        } else if (!server.listensAt(to)) {
+        if (state.isClusterEnabled() && !server.listensAt(to)) {
             throw new ConfigException("port", "the port of a node in a cluster cannot change while it runs");
         }
+        server.move(to);
     }
 
     private void take(ClusterMap map) {

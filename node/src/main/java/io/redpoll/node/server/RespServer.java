@@ -19,8 +19,10 @@ import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -131,26 +133,32 @@ public final class RespServer implements AutoCloseable {
     ///
     /// @throws ConfigException if the new ones cannot be bound; the old ones then remain in use
     public void move(ServerConfig to) throws ConfigException {
-        var plain = new Listeners.Place(to.bind(), to.port());
-        var encrypted = new Listeners.Place(to.bind(), to.tlsPort());
-        if (to.port() != 0 && to.port() == tlsListeners.place().port()) {
-            move(tlsListeners, encrypted, listeners, plain, to.tcpBacklog());
-        } else {
-            move(listeners, plain, tlsListeners, encrypted, to.tcpBacklog());
+        var ports = new LinkedHashMap<Listeners, Integer>();
+        ports.put(listeners, to.port());
+        ports.put(tlsListeners, to.tlsPort());
+        for (var external : List.of(externalListeners, externalTlsListeners)) {
+            if (external.place().port() != 0) {
+                ports.put(external, external.place().port());
+            }
         }
+        boolean needsTlsPort =
+                to.port() != 0 && to.port() == tlsListeners.place().port();
+        move(needsTlsPort ? ports.reversed() : ports, to);
     }
 
-    /// Moves both listeners to their new addresses, or neither. The order matters, because moving the first may free a
-    /// port that the second needs.
-    private static void move(
-            Listeners first, Listeners.Place firstTo, Listeners second, Listeners.Place secondTo, int backlog)
-            throws ConfigException {
-        var before = first.place();
-        first.move(firstTo, backlog);
+    /// Moves all listeners to their new ports, or none. The order matters, because one may free a port that the
+    /// next needs.
+    private static void move(SequencedMap<Listeners, Integer> ports, ServerConfig to) throws ConfigException {
+        if (ports.isEmpty()) {
+            return;
+        }
+        var first = ports.pollFirstEntry();
+        var before = first.getKey().place();
+        first.getKey().move(new Listeners.Place(to.bind(), first.getValue()), to.tcpBacklog());
         try {
-            second.move(secondTo, backlog);
+            move(ports, to);
         } catch (ConfigException e) {
-            first.move(before, backlog);
+            first.getKey().move(before, to.tcpBacklog());
             throw e;
         }
     }

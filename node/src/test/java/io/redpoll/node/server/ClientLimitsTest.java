@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -278,10 +279,8 @@ class ClientLimitsTest {
             other.send("SET a " + "x".repeat(100_000));
             assertEquals("+OK", other.read());
             greedy.getOutputStream().write("GET a\r\n".repeat(10_000).getBytes(StandardCharsets.US_ASCII));
-            long unread = 0;
-            while (unread < 32 << 20) {
-                unread = unreadBytes(other);
-            }
+            // The unread bytes may fall below the limit again, because the kernel takes some after the node has paused.
+            Await.until("the limit is reached", () -> other.info("keyspace_hits") >= (32 << 20) / 100_000);
             assertTrue(unreadBytes(other) < 40 << 20);
         }
     }
@@ -372,6 +371,19 @@ class ClientLimitsTest {
             try (var newcomer = new RespClient(before)) {
                 assertEquals("+PONG", newcomer.ask("PING"));
             }
+        }
+    }
+
+    @Test
+    void nodeOfAClusterMovesToNewAddresses() throws IOException {
+        var other = InetAddress.getByName("127.0.0.2");
+        try (var member = TestServers.start("--cluster-enabled", "yes", "--bind", "*");
+                var peer = new RespClient(member.port())) {
+            assertTrue(peer.ask("CONFIG SET bind 203.0.113.1").contains("Failed to bind"));
+
+            assertEquals("+OK", peer.ask("CONFIG SET bind 127.0.0.1"));
+
+            assertThrows(IOException.class, () -> new RespClient(other, member.port()).close());
         }
     }
 
