@@ -195,11 +195,11 @@ class MigrateCommandsTest {
         assertEquals(":3000", there.ask("DBSIZE"));
     }
 
-    /// The snapshot stalls at the first key, whose slot comes before that of the set.
+    /// The snapshot stalls at the first key, whose slot comes before that of the list.
     @Test
     void largeValueMovesDuringASnapshot() throws Exception {
         here.ask("SETRANGE b 30000000 x");
-        here.ask("EVAL \"for i = 1, 100000 do redis.call('SADD', 'a', 'm' .. i) end\" 0");
+        here.ask("RPUSH a" + " m".repeat(100_000));
         try (var replica = new TestPeer(node.port())) {
             var stream = ReplicationGrpc.newBlockingV2Stub(replica.channel).stream();
             stream.write(FollowerMessage.newBuilder()
@@ -212,7 +212,7 @@ class MigrateCommandsTest {
             assertEquals("+OK", to("a 0 5000 AUTH secret"));
         }
 
-        assertEquals(":100000", there.ask("SCARD a"));
+        assertEquals(":100000", there.ask("LLEN a"));
     }
 
     @Test
