@@ -1,27 +1,28 @@
 package io.redpoll.testing;
 
+import static io.redpoll.testing.Http2Frames.ACK;
+import static io.redpoll.testing.Http2Frames.DATA;
+import static io.redpoll.testing.Http2Frames.END_HEADERS;
+import static io.redpoll.testing.Http2Frames.END_STREAM;
+import static io.redpoll.testing.Http2Frames.HEADERS;
+import static io.redpoll.testing.Http2Frames.PREFACE;
+import static io.redpoll.testing.Http2Frames.RST_STREAM;
+import static io.redpoll.testing.Http2Frames.SETTINGS;
+
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// Builds the bytes of a gRPC client that misbehaves: it ignores flow control, and accepts no reply.
-/// The formats are those of RFC 9113 and RFC 7541.
 public final class GrpcFrames {
-    private static final int DATA = 0;
-    private static final int HEADERS = 1;
-    private static final int RST_STREAM = 3;
-    private static final int SETTINGS = 4;
-    private static final int ACK = 1;
-    private static final int END_STREAM = 1;
-    private static final int END_HEADERS = 4;
     private static final int PAYLOAD_BYTES_MAX = 16 << 10;
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private int stream;
 
     public GrpcFrames() {
-        out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        out.writeBytes(PREFACE.getBytes(StandardCharsets.US_ASCII));
         frame(SETTINGS, 0, new byte[] {0, 4, 0, 0, 0, 0}); // the window of each stream is 0
         frame(SETTINGS, ACK, new byte[0]);
     }
@@ -34,17 +35,10 @@ public final class GrpcFrames {
     /// Opens a stream with any HTTP request.
     public GrpcFrames request(String httpMethod, String path) {
         stream += stream == 0 ? 1 : 2;
-        var headers = header(":method", httpMethod)
-                + header(":scheme", "http")
-                + header(":path", path)
-                + header("content-type", "application/grpc")
-                + header("te", "trailers");
-        frame(HEADERS, END_HEADERS, headers.getBytes(StandardCharsets.US_ASCII));
+        var headers =
+                ":method=" + httpMethod + " :scheme=http :path=" + path + " content-type=application/grpc te=trailers";
+        frame(HEADERS, END_HEADERS, Http2Frames.literals(headers));
         return this;
-    }
-
-    private static String header(String name, String value) {
-        return "\0" + (char) name.length() + name + (char) value.length() + value;
     }
 
     public GrpcFrames message(byte[] message) {
@@ -80,12 +74,7 @@ public final class GrpcFrames {
     }
 
     private void frame(int type, int flags, byte[] payload) {
-        out.writeBytes(ByteBuffer.allocate(9)
-                .putInt((payload.length << 8) | type)
-                .put((byte) flags)
-                .putInt(stream)
-                .array());
-        out.writeBytes(payload);
+        out.writeBytes(Http2Frames.frame(type, flags, stream, payload));
     }
 
     public byte[] toBytes() {

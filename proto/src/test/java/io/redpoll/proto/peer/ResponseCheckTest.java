@@ -1,14 +1,14 @@
 package io.redpoll.proto.peer;
 
-import static io.redpoll.proto.peer.Http2Frames.DATA;
-import static io.redpoll.proto.peer.Http2Frames.END_HEADERS;
-import static io.redpoll.proto.peer.Http2Frames.END_STREAM;
-import static io.redpoll.proto.peer.Http2Frames.GOAWAY;
-import static io.redpoll.proto.peer.Http2Frames.HEADERS;
-import static io.redpoll.proto.peer.Http2Frames.PREFACE;
-import static io.redpoll.proto.peer.Http2Frames.SETTINGS;
-import static io.redpoll.proto.peer.Http2Frames.frame;
-import static io.redpoll.proto.peer.Http2Frames.literals;
+import static io.redpoll.testing.Http2Frames.DATA;
+import static io.redpoll.testing.Http2Frames.END_HEADERS;
+import static io.redpoll.testing.Http2Frames.END_STREAM;
+import static io.redpoll.testing.Http2Frames.GOAWAY;
+import static io.redpoll.testing.Http2Frames.HEADERS;
+import static io.redpoll.testing.Http2Frames.PREFACE;
+import static io.redpoll.testing.Http2Frames.SETTINGS;
+import static io.redpoll.testing.Http2Frames.frame;
+import static io.redpoll.testing.Http2Frames.literals;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
