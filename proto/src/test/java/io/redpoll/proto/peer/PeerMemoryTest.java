@@ -115,6 +115,15 @@ class PeerMemoryTest {
     }
 
     @Test
+    void refusedCallsThatThePeerLeavesOpenAreCharged() throws IOException {
+        var frames = new GrpcFrames();
+        for (int i = 0; i < 120; i++) {
+            frames.call("no.Service/Method");
+        }
+        assertOnlySenderIsClosed(frames);
+    }
+
+    @Test
     void incompleteMessagesAreBounded() throws IOException {
         var channel =
                 connect(new GrpcFrames().call(DELIVER).message(new byte[0]).prefix(8 << 20));

@@ -22,6 +22,21 @@ class MeasuredHeapTest {
     }
 
     @Test
+    void memoryThatScriptsWereGrantedIsNotGivenToOthers() {
+        long grantedBytes = HeapBudget.COMMANDS.bytesMax();
+        System.gc();
+        long wantedBytes = MeasuredHeap.usedBytesMax() - MeasuredHeap.usedBytes() - grantedBytes / 4;
+        assertTrue(MeasuredHeap.allowsGrowth(wantedBytes, wantedBytes));
+        var scripts = HeapBudget.COMMANDS.open();
+        scripts.charge(grantedBytes);
+        try {
+            assertFalse(MeasuredHeap.allowsGrowth(wantedBytes, wantedBytes));
+        } finally {
+            scripts.release(grantedBytes);
+        }
+    }
+
+    @Test
     @Needs(PROCESS)
     void smallChargesAreRefusedBeforeALeakFillsTheHeap() throws Exception {
         var java = ProcessHandle.current().info().command().orElseThrow();
