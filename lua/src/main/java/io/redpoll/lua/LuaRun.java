@@ -239,7 +239,7 @@ public final class LuaRun {
         long allowedBytes =
                 wasRefused ? Math.clamp(memoryMark - memory + wanted, 0, AFTER_REFUSAL_BYTES) : AFTER_REFUSAL_BYTES;
         calls.subList(callDepth, calls.size()).clear(); // an ended call still refers to its coroutine
-        long live = LiveMemory.of(this) + held + keptBytes + Math.max(wanted, 0);
+        long live = LiveMemory.of(this) + held + keptBytes + wanted;
         unreachableBytes += Math.max(0, memory - live);
         memory = live;
         long nextMark = quota == null
