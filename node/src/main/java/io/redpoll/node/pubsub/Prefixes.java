@@ -23,9 +23,25 @@ final class Prefixes {
     /// How many bytes each prefix shares with the one before.
     private final int[] shared;
 
+    /// For each prefix, the index of the next one with a smaller value in [#shared].
+    private final int[] nextBranch;
+
     private Prefixes(List<Prefix> sorted, int[] shared) {
         this.sorted = sorted;
         this.shared = shared;
+        nextBranch = new int[shared.length];
+        for (int i = shared.length - 1; i >= 0; i--) {
+            nextBranch[i] = skipSharing(i + 1, shared[i]);
+        }
+    }
+
+    /// The first index from `start` on whose prefix shares fewer bytes than `count` with the one before.
+    private int skipSharing(int start, int count) {
+        int at = start;
+        while (at < shared.length && shared[at] >= count) {
+            at = nextBranch[at];
+        }
+        return at;
     }
 
     /// Adds a session to a prefix, and returns the prefixes with that one. Compares only a few of them, because
@@ -76,10 +92,8 @@ final class Prefixes {
     int forEachOf(Slice key, Consumer<Prefix> action) {
         int found = 0;
         int same = 0;
-        for (int i = 0; i < shared.length && shared[i] >= same; i++) {
-            if (shared[i] > same) {
-                continue; // it differs from the key at the same byte as the one before
-            }
+        // A skipped prefix differs from the key at the same byte as the one before.
+        for (int i = 0; i < shared.length && shared[i] == same; i = skipSharing(i + 1, same + 1)) {
             var prefix = sorted.get(i);
             same = prefix.countSame(key, same);
             if (same == prefix.bytes().length) {

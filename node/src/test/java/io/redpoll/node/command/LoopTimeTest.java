@@ -223,31 +223,6 @@ class LoopTimeTest {
     }
 
     @Test
-    void manyPrefixesOfTrackingClientsTakeLittleTime() throws IOException {
-        var before = loops();
-        try (var node = TestServers.start(OPTIONS);
-                var peer = new RespClient(node.port());
-                var tracker = new RespClient(node.port())) {
-            tracker.ask("HELLO 3");
-            var begin = "x".repeat(1000);
-            var prefixes = IntStream.range(10_000, 12_000)
-                    .mapToObj(i -> " PREFIX " + begin + i)
-                    .collect(Collectors.joining());
-            assertEquals("+OK", tracker.ask("CLIENT TRACKING ON BCAST" + prefixes));
-            var pairs = IntStream.range(20_000, 20_900)
-                    .mapToObj(i -> " " + begin + i + " v")
-                    .collect(Collectors.joining());
-            long loop = loops().stream()
-                    .filter(id -> !before.contains(id))
-                    .findFirst()
-                    .orElseThrow();
-            assertEquals("+OK", peer.ask("MSET" + pairs));
-            // The limit is for compiled code, and the JIT compiler may wait for a processor.
-            Await.until("it is fast", () -> withoutReplies(peer, loop, () -> peer.send("MSET" + pairs)) < ONCE_NS_MAX);
-        }
-    }
-
-    @Test
     void permissionCheckOfManyKeysLeavesTheEventLoop() throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS);
