@@ -6,6 +6,7 @@ import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.util.encoders.DecoderException;
 import org.bouncycastle.util.io.pem.PemObject;
@@ -15,6 +16,11 @@ import org.jspecify.annotations.Nullable;
 final class PemFile extends PEMParser {
     /// The largest file that is read: much larger than any chain of certificates.
     private static final long FILE_BYTES_MAX = Math.min(16 << 20, HeapBudget.COMMANDS.bytesMax() / 12);
+
+    /// Finds a control character, a length of RESP or a log line. Clients can put blocks into files with these,
+    /// and a forged key or certificate can take any time and memory to parse.
+    private static final Pattern DATA_OR_LOG =
+            Pattern.compile("[\\x00-\\x08\\x0e-\\x19]|^\\$\\d+\\r|^\\d+:[MSXC] ", Pattern.MULTILINE);
 
     private final String kind;
 
@@ -33,7 +39,14 @@ final class PemFile extends PEMParser {
             throw new IOException("the file is too large");
         }
         try (var in = Files.newInputStream(file)) {
-            return new String(in.readNBytes((int) size), StandardCharsets.UTF_8).replace("\uFEFF", "");
+            var text = new String(in.readNBytes((int) size), StandardCharsets.UTF_8).replace("\uFEFF", "");
+            if (DATA_OR_LOG
+                    .matcher(text)
+                    .region(0, text.lastIndexOf("-----END") + 1)
+                    .find()) {
+                throw new IOException("it is a data file or a log, not a PEM file");
+            }
+            return text;
         }
     }
 

@@ -1,9 +1,11 @@
 package io.redpoll.node.server;
 
 import static io.redpoll.testing.Need.OTHER_PROGRAMS;
+import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.OpenSslTool;
 import io.redpoll.testing.RespClient;
@@ -131,5 +133,23 @@ class TlsKeysTest {
         issue("rare", "ec -pkeyopt ec_paramgen_curve:secp256k1", "authority");
         reply = use("rare", "");
         assertTrue(reply.contains("is not supported"), reply);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"dump.rdb", "appendonlydir/appendonly.aof.1.incr.aof", "node.log"})
+    @Needs(PROCESS)
+    void fileIntoWhichAClientHasWrittenAKeyIsRefused(String file, @TempDir Path data) throws Exception {
+        var blocks = "\n" + Files.readString(issue("leaf", P_256, "authority"))
+                + Files.readString(directory.resolve("leaf.key"));
+        try (var node = new NodeProcess(
+                        data, "--appendonly", "yes", "--appendfsync", "always", "--rdbcompression", "no");
+                var client = new RespClient(node.port)) {
+            client.ask("EVAL \"redis.log(redis.LOG_WARNING, ARGV[1]) redis.call('SET', 'k', ARGV[1])\" 0 \""
+                    + blocks.replace("\n", "\\n") + "\"");
+            assertEquals("+OK", client.ask("SAVE"));
+            var reply = client.ask(
+                    "CONFIG SET tls-port 1 tls-auth-clients no tls-cert-file %s tls-key-file %s".formatted(file, file));
+            assertTrue(reply.contains("not a PEM file"), reply);
+        }
     }
 }
