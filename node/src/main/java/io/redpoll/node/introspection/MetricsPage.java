@@ -12,6 +12,7 @@ import io.redpoll.proto.http.HttpPort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 
 /// The page `/metrics`, which Prometheus reads: the metrics of the program, and those of the JVM: memory, threads and
 /// pauses.
@@ -45,7 +46,11 @@ public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
                 ? OPEN_METRICS + "; version=1.0.0; charset=utf-8"
                 : "text/plain; version=0.0.4; charset=utf-8";
         var body = new LimitedBuffer();
-        registry.scrape(body, type);
+        try {
+            registry.scrape(body, type);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
         return new HttpPort.Page(type, body.bytes.toByteArray());
     }
 
@@ -62,6 +67,7 @@ public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
             if (length > BYTES_MAX - bytes.size()) {
                 throw new IOException("the page has more than " + BYTES_MAX + " bytes: raise the memory limit or -Xmx");
             }
+            Scrape.requireHeap(2L * (bytes.size() + length)); // the buffer doubles, and is copied at the end
             bytes.write(more, offset, length);
         }
     }

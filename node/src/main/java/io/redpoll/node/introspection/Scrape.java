@@ -8,6 +8,9 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.redpoll.proto.process.MeasuredHeap;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -17,14 +20,20 @@ import java.util.Map;
 public final class Scrape {
     private static final String COUNTER = "_total";
 
+    /// The heap that a value needs later, in its snapshot.
+    private static final long SNAPSHOT_BYTES = 128;
+
     private record Metric(String help, Map<Labels, Double> values) {}
 
     private final Map<String, Metric> metrics = new LinkedHashMap<>();
+    private int valueCount;
 
     /// Adds a value. If several values have the same labels, the last one counts.
     ///
     /// @param labels names and values, alternating
+    /// @throws UncheckedIOException if the heap is too full
     public void add(String name, String help, double value, String... labels) {
+        requireHeap(++valueCount * SNAPSHOT_BYTES);
         metrics.computeIfAbsent(name, added -> new Metric(help, new LinkedHashMap<>()))
                 .values
                 .put(Labels.of(labels), value);
@@ -38,6 +47,13 @@ public final class Scrape {
     /// Like [#add(String, String, double, String...)], 1 for true.
     public void add(String name, String help, boolean value, String... labels) {
         add(name, help, value ? 1L : 0L, labels);
+    }
+
+    /// Clients control the number of values, and nobody is charged for a scrape.
+    static void requireHeap(long bytes) {
+        if (!MeasuredHeap.allowsTemporary(bytes)) {
+            throw new UncheckedIOException(new IOException("the heap is too full: raise the memory limit or -Xmx"));
+        }
     }
 
     /// All metrics that were added.

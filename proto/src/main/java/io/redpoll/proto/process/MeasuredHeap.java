@@ -14,7 +14,7 @@ public final class MeasuredHeap {
     private static final long HEAP_BYTES = RUNTIME.maxMemory();
 
     /// The rest of the heap is for the young generation and for the small objects of other threads.
-    private static final long USED_BYTES_MAX = HEAP_BYTES - Math.clamp(12L << 20, HEAP_BYTES / 16, HEAP_BYTES / 4);
+    private static final long USED_BYTES_MAX = HEAP_BYTES - Math.clamp(16L << 20, HEAP_BYTES / 16, HEAP_BYTES / 4);
 
     /// Above this, even small charges are refused. Only memory that nobody is charged for fills the heap that far.
     private static final long EXHAUSTED_BYTES = USED_BYTES_MAX + (HEAP_BYTES - USED_BYTES_MAX) / 3;
@@ -27,6 +27,9 @@ public final class MeasuredHeap {
 
     /// An owner is checked each time that it has grown by this much.
     private static final int STEP_BYTES = 256 << 10;
+
+    /// If a garbage collection leaves less room for temporary memory, the next one would follow at once.
+    private static final long FREED_BYTES_MIN = 2 << 20;
 
     /// After a refusal, owners cause no further garbage collection for this long.
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -50,6 +53,12 @@ public final class MeasuredHeap {
             isExhausted = !SAMPLES.usesAtMost(EXHAUSTED_BYTES);
         }
         return !isExhausted;
+    }
+
+    /// Whether the heap can take this many more bytes for a moment, although nobody is charged for them.
+    public static boolean allowsTemporary(long newBytes) {
+        long bytesMax = EXHAUSTED_BYTES - newBytes;
+        return usedBytes() <= bytesMax || SAMPLES.usesAtMost(bytesMax - FREED_BYTES_MIN);
     }
 
     /// Repeats a refusal for a while, instead of causing another garbage collection.

@@ -1,13 +1,12 @@
 package io.redpoll.proto.process;
 
 import static io.redpoll.testing.Need.PROCESS;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
-import java.nio.charset.StandardCharsets;
+import io.redpoll.testing.SmallHeap;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
@@ -39,19 +38,7 @@ class MeasuredHeapTest {
     @Test
     @Needs(PROCESS)
     void smallChargesAreRefusedBeforeALeakFillsTheHeap() throws Exception {
-        var java = ProcessHandle.current().info().command().orElseThrow();
-        var process = new ProcessBuilder(
-                        java,
-                        "-Xmx64m",
-                        "-XX:+UseSerialGC",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Leak.class.getName())
-                .redirectErrorStream(true)
-                .start();
-
-        var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, process.waitFor(), output);
+        SmallHeap.run(Leak.class);
     }
 
     /// Keeps the memory of charges that it has released, until one is refused. Then frees it, and charges again.
