@@ -27,6 +27,10 @@ record Account(
         List<Permissions> selectors) {
     static final Account NEW = new Account(false, false, List.of(), false, Permissions.NONE, List.of());
 
+    /// A new user with `acl-pubsub-default allchannels`.
+    static final Account NEW_WITH_ALL_CHANNELS =
+            NEW.withPermissions(Permissions.NONE.withChannels(ChannelRules.EVERYTHING), List.of());
+
     /// The default user if nothing is configured.
     static final Account OPEN = new Account(true, true, List.of(), false, Permissions.EVERYTHING, List.of());
 

@@ -192,7 +192,8 @@ public final class Users {
         var user = users.get(name);
         long presentBytes = user == null ? 0 : user.bytes();
         long bytesMax = presentBytes + Math.max(0, heap.bytesMax() - heap.usedBytes()) - AclUser.ownBytes(name);
-        var account = with(rules, user == null ? initial() : user.account(), table, bytesMax + INTERIM_BYTES, WORK_MAX);
+        var account = with(
+                rules, user == null ? initial() : user.account(), initial(), table, bytesMax + INTERIM_BYTES, WORK_MAX);
         requireRoom(account.bytes(), bytesMax);
         return account;
     }
@@ -221,7 +222,9 @@ public final class Users {
         }
     }
 
-    private Account with(List<String> rules, Account before, CommandTable table, long bytesMax, long workMax) {
+    /// @param initial what `reset` and each selector start from
+    private static Account with(
+            List<String> rules, Account before, Account initial, CommandTable table, long bytesMax, long workMax) {
         var account = before;
         long work = 0;
         for (var rule : withWholeSelectors(rules)) {
@@ -234,7 +237,7 @@ public final class Users {
                 throw CommandException.error("Too many ACL rules for one command. Use several commands");
             }
             try {
-                account = account.with(rule, table, initial());
+                account = account.with(rule, table, initial);
             } catch (RuleException e) {
                 throw CommandException.error("Error in ACL SETUSER modifier '" + rule + "': " + e.reason());
             }
@@ -244,15 +247,7 @@ public final class Users {
     }
 
     private Account initial() {
-        return allowsAllChannels.getAsBoolean()
-                ? new Account(
-                        false,
-                        false,
-                        List.of(),
-                        false,
-                        Permissions.NONE.withChannels(ChannelRules.EVERYTHING),
-                        List.of())
-                : Account.NEW;
+        return allowsAllChannels.getAsBoolean() ? Account.NEW_WITH_ALL_CHANNELS : Account.NEW;
     }
 
     /// Joins the words from an opening parenthesis to the closing one.
@@ -325,6 +320,7 @@ public final class Users {
     }
 
     /// Checks users from a peer. They may take three times the share, because other nodes may have a larger heap.
+    /// They must stay valid if `acl-pubsub-default` becomes `allchannels`, which allows fewer rules.
     ///
     /// @throws CommandException if they are invalid or too large
     void requireLoadable(List<String> lines, CommandTable table) {
@@ -332,12 +328,16 @@ public final class Users {
         var names = new HashSet<String>();
         for (var line : lines) {
             requireRoom(WORD_BYTES * line.chars().filter(next -> next == ' ').count(), roomBytes);
+            if (line.chars().anyMatch(next -> next > 0xff)) {
+                throw CommandException.error("A user has a character that is no byte");
+            }
             var words = List.of(line.split(" "));
             if (words.isEmpty() || !names.add(words.getFirst())) {
                 throw CommandException.error("A user has no name of its own");
             }
             roomBytes -= AclUser.ownBytes(words.getFirst());
-            roomBytes -= accountOf(words, table, roomBytes).bytes();
+            roomBytes -= accountOf(words, Account.NEW_WITH_ALL_CHANNELS, table, roomBytes)
+                    .bytes();
         }
     }
 
@@ -345,7 +345,7 @@ public final class Users {
         Map<String, Account> accounts = new TreeMap<>();
         for (var line : lines) {
             var name = line.getFirst();
-            if (accounts.put(name, accountOf(line, table, Long.MAX_VALUE)) != null) {
+            if (accounts.put(name, accountOf(line, initial(), table, Long.MAX_VALUE)) != null) {
                 throw CommandException.error("Duplicate user '" + name + "' found");
             }
         }
@@ -355,7 +355,8 @@ public final class Users {
 
     /// Parses a name and its rules. In a cluster, each change has the lines of all users, so unchanged ones are
     /// skipped.
-    private Account accountOf(List<String> line, CommandTable table, long bytesMax) {
+    private Account accountOf(List<String> line, Account initial, CommandTable table, long bytesMax) {
+        requireName(line.getFirst());
         var rules = line.subList(1, line.size());
         var user = users.get(line.getFirst());
         var present = user == null ? null : user.account();
@@ -363,7 +364,7 @@ public final class Users {
             requireRoom(present.bytes(), bytesMax);
             return present;
         }
-        return with(rules, initial(), table, bytesMax, Long.MAX_VALUE);
+        return with(rules, initial, initial, table, bytesMax, Long.MAX_VALUE);
     }
 
     /// The lines that would describe the users after a change, which the cluster has yet to agree on.

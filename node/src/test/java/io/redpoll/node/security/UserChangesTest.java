@@ -1,6 +1,7 @@
 package io.redpoll.node.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -21,6 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Nodes of a cluster that learn of other nodes' changes only from the replies to their own proposals.
 class UserChangesTest {
@@ -165,5 +168,14 @@ class UserChangesTest {
 
         assertTrue(member.enabled().contains("large"));
         member.remove("large");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a\tb on", "a\nb on", "user &channel", "user (&channel)", "user reset &channel", "Ā on"})
+    void usersThatCouldPreventAStartAreNotTakenFromAPeer(String line) throws IOException {
+        var next = ClusterUsers.newBuilder().setVersion(1).addUsers("other on resetchannels &channel");
+        var changes = new Member("first").changes;
+        assertTrue(changes.canLoad(next.build(), TABLE));
+        assertFalse(changes.canLoad(next.addUsers(line).build(), TABLE));
     }
 }
