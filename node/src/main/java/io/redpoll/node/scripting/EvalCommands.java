@@ -117,7 +117,7 @@ public final class EvalCommands implements Family {
         if (text.length() <= ScriptCache.COMPILED_ON_LOOP_BYTES_MAX) {
             return call.command().handler;
         }
-        var known = cache.withText(text);
+        var known = cache.withText(call, text);
         if (known == null && call.mayMove()) {
             call.control().monitored(call);
             throw OffloadException.INSTANCE;

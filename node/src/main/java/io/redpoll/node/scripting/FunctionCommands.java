@@ -277,7 +277,7 @@ public final class FunctionCommands implements Family {
         if (call.isFromServer()) {
             AcceptedLibraryQuota.requireRoom(Math.min(source.length(), ACCEPTED_TEXT_BYTES_MAX));
         }
-        var text = LuaString.wrap(source.toBytes(textBytesMax(call)));
+        var text = LuaString.wrap(ScriptQuota.copy(call, source, textBytesMax(call)));
         if (call.data().isLoading()) {
             return LibraryLoader.loadOrKeepText(text, scripts.engine(), functions);
         }

@@ -61,8 +61,8 @@ public final class ScriptCache {
 
     /// The script with that text; null if it is not in the cache.
     @Nullable
-    Script withText(Slice text) {
-        return scripts.get(Sha1.ofContent(text.toBytes(TEXT_BYTES_MAX)));
+    Script withText(Call call, Slice text) {
+        return scripts.get(Sha1.ofContent(ScriptQuota.copy(call, text, TEXT_BYTES_MAX)));
     }
 
     /// Parses the flags that a script's first line declares. The rest of the text need not be a valid script.
@@ -78,7 +78,7 @@ public final class ScriptCache {
     ///
     /// @throws CommandException if it cannot be compiled
     Script evaluate(Call call, Slice text) {
-        var source = text.toBytes(TEXT_BYTES_MAX);
+        var source = ScriptQuota.copy(call, text, TEXT_BYTES_MAX);
         var sha = Sha1.ofContent(source);
         var known = scripts.get(sha);
         return known == null ? keep(compile(call, sha, LuaString.wrap(source)), false) : known;

@@ -5,7 +5,9 @@ import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.MemoryQuota;
+import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MeasuredHeap;
@@ -21,6 +23,17 @@ final class ScriptQuota implements MemoryQuota {
     }
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();
+
+    /// Copies the text of a script or library to the heap. Its body is copied once more before it is charged.
+    ///
+    /// @throws CommandException if it is from a client, and the heap has no room for both copies
+    static byte[] copy(Call call, Slice text, int bytesMax) {
+        long bytes = 2L * Math.min(text.length(), bytesMax);
+        if (bytes > FREE_BYTES && !call.isFromServer() && !MeasuredHeap.allowsTemporary(bytes)) {
+            throw CommandException.NEEDS_TOO_MUCH;
+        }
+        return text.toBytes(bytesMax);
+    }
 
     /// Compiles a text.
     ///
