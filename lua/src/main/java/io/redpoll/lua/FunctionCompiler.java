@@ -9,6 +9,10 @@ import static java.lang.constant.ConstantDescs.CD_int;
 
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeTransform;
+import java.lang.classfile.Instruction;
 import java.lang.classfile.attribute.CodeAttribute;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
@@ -97,7 +101,7 @@ final class FunctionCompiler {
         }
     }
 
-    /// The bytes of a class; null if the method would exceed the limit of the class file format.
+    /// The bytes of a class; null if the method is clearly too long.
     private static byte @Nullable [] translate(Prototype prototype, RegisterTypes types, int from, int to) {
         try {
             return ClassFile.of().build(ClassDesc.of("io.redpoll.lua.Compiled"), builder -> {
@@ -112,7 +116,9 @@ final class FunctionCompiler {
                                 .return_());
                 builder.withMethodBody(
                         "run", MethodTypeDesc.of(CD_int, CD_RUN, CD_COROUTINE, CD_FRAME, CD_CLOSURE), 0, code -> {
-                            new InstructionCompiler(prototype, types, from, to, code).emit();
+                            code.transforming(
+                                    new LengthLimit(),
+                                    limited -> new InstructionCompiler(prototype, types, from, to, limited).emit());
                         });
             });
         } catch (IllegalArgumentException tooLong) {
@@ -126,5 +132,20 @@ final class FunctionCompiler {
                 .mapToInt(CodeAttribute::codeLength)
                 .max()
                 .orElse(0);
+    }
+
+    /// Ends the translation of a long method early: one call in Lua can take thousands of bytes. The count is a
+    /// lower bound, because the size of a switch is not known yet.
+    private static final class LengthLimit implements CodeTransform {
+        private int bytes;
+
+        @Override
+        public void accept(CodeBuilder code, CodeElement element) {
+            bytes += element instanceof Instruction instruction ? instruction.sizeInBytes() : 0;
+            if (bytes > METHOD_BYTES_MAX) {
+                throw new IllegalArgumentException("the method is too long");
+            }
+            code.with(element);
+        }
     }
 }
