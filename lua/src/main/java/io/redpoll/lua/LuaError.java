@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /// An error of a script, which can be any Lua value. `pcall` catches it.
 public final class LuaError extends RuntimeException {
     private final transient @Nullable Object value;
-    private @Nullable String source;
+    private transient @Nullable LuaString source;
     private int line = -1;
     private boolean isForHandlers = true;
 
@@ -53,7 +53,7 @@ public final class LuaError extends RuntimeException {
     /// The name of the chunk of the innermost Lua function, such as `@user_script`; null if there was none. Available
     /// once the error has propagated out of the run.
     public @Nullable String source() {
-        return source;
+        return source == null ? null : source.excerpt();
     }
 
     /// The current line of the innermost Lua function; -1 if there was none.
@@ -61,7 +61,7 @@ public final class LuaError extends RuntimeException {
         return line;
     }
 
-    void raisedAt(@Nullable String chunk, int atLine) {
+    void raisedAt(LuaString chunk, int atLine) {
         if (source == null) {
             source = chunk;
             line = atLine;

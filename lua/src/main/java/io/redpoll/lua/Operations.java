@@ -92,25 +92,27 @@ final class Operations {
     static @Nullable Object callHandler(LuaRun run, Object handler, @Nullable Object a) {
         var coroutine = run.current;
         int at = coroutine.top;
+        coroutine.push(a);
         coroutine.push(handler);
         coroutine.push(a);
-        Interpreter.call(run, coroutine, at, 1);
+        Interpreter.call(run, coroutine, at + 1, 1);
         coroutine.top = at;
-        return coroutine.stack[at];
+        return coroutine.stack[at + 1];
     }
 
     private static void callHandler(
             LuaRun run, Object handler, @Nullable Object a, @Nullable Object b, @Nullable Object c) {
         var coroutine = run.current;
         int at = coroutine.top;
-        coroutine.reserve(4);
+        coroutine.reserve(7);
         var stack = coroutine.stack;
-        stack[at] = handler;
-        stack[at + 1] = a;
-        stack[at + 2] = b;
-        stack[at + 3] = c;
-        coroutine.top = at + 4;
-        Interpreter.call(run, coroutine, at, 0);
+        stack[at] = a;
+        stack[at + 1] = b;
+        stack[at + 2] = c;
+        stack[at + 3] = handler;
+        System.arraycopy(stack, at, stack, at + 4, 3);
+        coroutine.top = at + 7;
+        Interpreter.call(run, coroutine, at + 3, 0);
         coroutine.top = at;
     }
 

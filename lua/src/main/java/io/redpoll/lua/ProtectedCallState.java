@@ -40,7 +40,7 @@ final class ProtectedCallState {
         }
         var closure = frame.closure;
         if (closure != null) {
-            error.raisedAt(closure.prototype.source.excerpt(), DebugInfo.line(frame));
+            error.raisedAt(closure.prototype.source, DebugInfo.line(frame));
         }
         return error;
     }

@@ -1,13 +1,18 @@
 package io.redpoll.lua;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -369,5 +374,32 @@ final class LuaBoundsTest {
         assertThrows(LuaStopped.class, () -> run.call(run.load(Scripts.compile(source)), fail));
 
         assertNull(kept.getFirst().upvalues[0].owner());
+    }
+
+    @Test
+    void valueOfAnErrorCountsWhileItsHandlerRuns() {
+        assertEquals("not enough memory", Scripts.eval(Scripts.run(1 << 20), """
+                local text, depth = ('x'):rep(1e5), 0
+                local function nest(message)
+                    message = nil
+                    depth = depth + 1
+                    return depth == 20 and 'all fit' or select(2, xpcall(function() error(text) end, nest))
+                end
+                return nest()"""));
+    }
+
+    /// Each call stores all numbers that are read later.
+    @Test
+    void translationOfATooLongFunctionEndsEarly() {
+        var names = IntStream.range(0, 100).mapToObj(i -> "v" + i).collect(Collectors.joining(","));
+        var function = Scripts.compile(
+                        "local f," + names + " = nil" + ",1".repeat(100) + " f" + "()".repeat(700) + " return " + names)
+                .main;
+        assertNotNull(FunctionCompiler.compile(Scripts.compile("for i = 1, 9 do end for i = 1, 9 do end").main));
+        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+        assertNull(FunctionCompiler.compile(function));
+        long bytes = threads.getCurrentThreadAllocatedBytes() - before;
+        assertTrue(bytes < 2 << 20, bytes + " bytes");
     }
 }

@@ -90,15 +90,15 @@ final class TableSort {
 
     private void orderMiddle(int low, int middle, int high) {
         var pivot = table.get(middle);
-        var first = table.get(low);
-        if (isLess(pivot, first)) {
-            set(middle, first);
+        var other = table.get(low); // one variable for both ends, so that it keeps no uncounted value alive
+        if (isLess(pivot, other)) {
+            set(middle, other);
             set(low, pivot);
             return;
         }
-        var last = table.get(high);
-        if (isLess(last, pivot)) {
-            set(middle, last);
+        other = table.get(high);
+        if (isLess(other, pivot)) {
+            set(middle, other);
             set(high, pivot);
         }
     }
@@ -106,8 +106,7 @@ final class TableSort {
     /// Moves smaller elements before the pivot and larger ones after it, and returns the pivot's new position.
     private int partition(int low, int middle, int high) {
         var pivot = table.get(middle);
-        var beforeLast = table.get(high - 1);
-        set(middle, beforeLast);
+        set(middle, table.get(high - 1));
         set(high - 1, pivot);
         int up = low;
         int down = high - 1;
