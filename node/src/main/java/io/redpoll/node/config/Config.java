@@ -60,6 +60,11 @@ public final class Config {
     @FunctionalInterface
     public interface Applier<R> {
         void apply(R settings) throws ConfigException;
+
+        /// Reverts the last [#apply], because a later part of its CONFIG SET has failed.
+        default void undo(R former) throws ConfigException {
+            apply(former);
+        }
     }
 
     /// A task that fails the rewrite if it throws.
@@ -326,7 +331,7 @@ public final class Config {
     private void undo(int last) {
         for (int i = last; i >= 0; i--) {
             try {
-                followers.get(i).update(this);
+                followers.get(i).undo(this);
             } catch (ConfigException e) {
                 throw new IllegalStateException("the former settings are refused: " + e.reason(), e);
             }
@@ -378,9 +383,17 @@ public final class Config {
         }
 
         void update(Config config) throws ConfigException {
+            ifChanged(config, apply);
+        }
+
+        void undo(Config config) throws ConfigException {
+            ifChanged(config, former -> apply.undo(former));
+        }
+
+        private void ifChanged(Config config, Applier<R> action) throws ConfigException {
             var next = area.apply(config);
             if (!next.equals(last)) {
-                apply.apply(next);
+                action.apply(next);
                 last = next;
             }
         }

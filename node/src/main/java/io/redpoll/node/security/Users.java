@@ -93,9 +93,12 @@ public final class Users {
     }
 
     /// Sets the passwords of the default user (`requirepass`). If there are none, no login is needed.
-    public synchronized void requirePassword(List<String> passwords) {
+    ///
+    /// @return a task that restores the former passwords, unless the user has changed again
+    public synchronized Runnable requirePassword(List<String> passwords) {
+        var former = defaultUser.account();
         try {
-            var account = defaultUser.account().with("resetpass", NO_COMMANDS, Account.NEW);
+            var account = former.with("resetpass", NO_COMMANDS, Account.NEW);
             if (passwords.isEmpty()) {
                 account = account.with("nopass", NO_COMMANDS, Account.NEW);
             }
@@ -106,6 +109,15 @@ public final class Users {
             updateCharge();
         } catch (RuleException e) {
             throw new IllegalStateException("every password can be set: " + e.reason(), e);
+        }
+        var changed = defaultUser.account();
+        return () -> restoreDefault(former, changed);
+    }
+
+    private synchronized void restoreDefault(Account former, Account expected) {
+        if (defaultUser.account().equals(expected)) {
+            defaultUser.account(former);
+            updateCharge();
         }
     }
 

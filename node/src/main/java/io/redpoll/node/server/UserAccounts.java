@@ -73,12 +73,7 @@ public final class UserAccounts implements AutoCloseable {
                         (session, name, isPattern) -> session.user() != user || user.mayListen(name, isPattern)),
                 this::note,
                 cluster);
-        config.follow(SecurityConfig::of, next -> {
-            if (changes.areShared()) {
-                throw new ConfigException("all nodes of the cluster have the same users, change them with ACL SETUSER");
-            }
-            users.requirePassword(next.passwords());
-        });
+        config.follow(SecurityConfig::of, new PasswordChange(changes));
         // A `user` line with the former password would override `requirepass`.
         config.beforeRewrite(() -> {
             if (!AclConfig.of(config).users().isEmpty()) {
@@ -147,5 +142,28 @@ public final class UserAccounts implements AutoCloseable {
     @Override
     public void close() {
         audit.close();
+    }
+
+    /// Applies `requirepass`. Its former value cannot undo that, because ACL rules may have set other passwords.
+    private final class PasswordChange implements Config.Applier<SecurityConfig> {
+        private final UserChanges changes;
+        private Runnable restore = () -> {};
+
+        PasswordChange(UserChanges changes) {
+            this.changes = changes;
+        }
+
+        @Override
+        public void apply(SecurityConfig next) throws ConfigException {
+            if (changes.areShared()) {
+                throw new ConfigException("all nodes of the cluster have the same users, change them with ACL SETUSER");
+            }
+            restore = users.requirePassword(next.passwords());
+        }
+
+        @Override
+        public void undo(SecurityConfig former) {
+            restore.run();
+        }
     }
 }
