@@ -17,17 +17,43 @@ final class PemFile extends PEMParser {
     /// The largest file that is read: much larger than any chain of certificates.
     private static final long FILE_BYTES_MAX = Math.min(16 << 20, HeapBudget.COMMANDS.bytesMax() / 12);
 
-    /// Finds a control character, a length of RESP or a log line. Clients can put blocks into files with these,
-    /// and a forged key or certificate can take any time and memory to parse.
-    private static final Pattern DATA_OR_LOG =
-            Pattern.compile("[\\x00-\\x08\\x0e-\\x19]|^\\$\\d+\\r|^\\d+:[MSXC] ", Pattern.MULTILINE);
+    /// The names of the links that `openssl rehash` creates in a directory of certificates. OpenSSL ignores other
+    /// files.
+    static final String HASHED_NAMES = "[0-9a-f]{8}\\.[0-9]+";
+
+    private static final Pattern USUAL_NAME = Pattern.compile("(?i).*\\.(pem|crt|cert?|key)|" + HASHED_NAMES);
+
+    /// The first lines that OpenSSL's commands write.
+    private static final Pattern USUAL_START =
+            Pattern.compile("-----BEGIN |Bag Attributes|Certificate:|subject=|(RSA )?Private-Key:");
 
     private final String kind;
 
     /// @param kind the end of the blocks' labels, such as `PRIVATE KEY`
     PemFile(Path file, String kind) throws IOException {
-        super(new StringReader(text(file)));
+        super(new StringReader(trustedText(file)));
         this.kind = kind;
+    }
+
+    /// Clients can put blocks into the files that this process writes, and name these in CONFIG SET. A forged key
+    /// can take any time and memory to parse. So a file needs a sign that it is the operator's: its name, its
+    /// permissions, or its first line. A temporary file may begin with any bytes from a master.
+    private static String trustedText(Path file) throws IOException {
+        if (USUAL_NAME.matcher(String.valueOf(file.getFileName())).matches()) {
+            return text(file);
+        }
+        var real = file.toRealPath();
+        var text = text(real);
+        var start = text.lines()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .findFirst();
+        boolean isTemporary = String.valueOf(real.getFileName()).startsWith("temp-");
+        if (isTemporary
+                || (Files.isWritable(real)
+                        && !USUAL_START.matcher(start.orElse("")).lookingAt())) {
+            throw new IOException("it does not look like a PEM file. If it is one, let its name end in .pem");
+        }
+        return text;
     }
 
     private static String text(Path file) throws IOException {
@@ -39,14 +65,7 @@ final class PemFile extends PEMParser {
             throw new IOException("the file is too large");
         }
         try (var in = Files.newInputStream(file)) {
-            var text = new String(in.readNBytes((int) size), StandardCharsets.UTF_8).replace("\uFEFF", "");
-            if (DATA_OR_LOG
-                    .matcher(text)
-                    .region(0, text.lastIndexOf("-----END") + 1)
-                    .find()) {
-                throw new IOException("it is a data file or a log, not a PEM file");
-            }
-            return text;
+            return new String(in.readNBytes((int) size), StandardCharsets.UTF_8).replace("\uFEFF", "");
         }
     }
 

@@ -49,10 +49,6 @@ final class TlsFiles {
             HeapBudget.CLIENTS.bytesMax() / (5 << 10),
             MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 128 / CHAIN_BYTES_MAX);
 
-    /// The names of the links that `openssl rehash` creates in a directory of certificates. OpenSSL ignores other
-    /// files.
-    private static final String HASHED_NAMES = "[0-9a-f]{8}\\.[0-9]+";
-
     private static final int BORINGSSL_CURVE_BITS_MAX = 384;
 
     static {
@@ -173,7 +169,7 @@ final class TlsFiles {
 
     private static List<Path> hashedFiles(Path directory) throws IOException {
         try (var files = Files.list(directory)) {
-            return files.filter(file -> file.getFileName().toString().matches(HASHED_NAMES))
+            return files.filter(file -> file.getFileName().toString().matches(PemFile.HASHED_NAMES))
                     .sorted()
                     .toList();
         }
