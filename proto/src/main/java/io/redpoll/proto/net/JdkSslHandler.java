@@ -48,6 +48,13 @@ public final class JdkSslHandler extends SslHandler {
         super.write(context, message, promise);
     }
 
+    /// Closes at once. Netty would keep the engine for 3 s if the peer does not read `close_notify`.
+    @Override
+    public void close(ChannelHandlerContext context, ChannelPromise promise) throws Exception {
+        super.close(context, context.newPromise());
+        context.close(promise);
+    }
+
     /// Keeps at most one incomplete record, in a buffer of its size. Netty would keep a buffer as large as the reads,
     /// and all bytes that follow `close_notify`.
     @Override

@@ -16,7 +16,8 @@ import io.netty.util.AsciiString;
 /// connection's event loop.
 ///
 /// gRPC would append each further frame of such a response to the text of its error, and queue a copy of it.
-/// After GOAWAY, it opens a new connection, and leaves it to the server to close the old one.
+/// After GOAWAY, it opens a new connection, and leaves it to the server to close the old one. It waits for ever
+/// for its own GOAWAY to be written.
 final class ResponseCheck extends Http2FrameListenerDecorator {
     private static final AsciiString STATUS = AsciiString.of(":status");
     private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
@@ -48,6 +49,13 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
                 @Override
                 public void onStreamClosed(Http2Stream stream) {
                     check.closeIfDrained();
+                }
+
+                /// The task runs after the attempt to write the frame.
+                @Override
+                public void onGoAwaySent(int lastId, long error, ByteBuf text) {
+                    boolean hasFailed = error != Http2Error.NO_ERROR.code();
+                    beforeGrpc.executor().execute(hasFailed ? beforeGrpc::close : check::closeIfDrained);
                 }
 
                 /// gRPC's listener has run before, and has started the calls that were queued.
@@ -96,7 +104,7 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     }
 
     private void closeIfDrained() {
-        if (connection.goAwayReceived() && connection.numActiveStreams() == 0) {
+        if ((connection.goAwayReceived() || connection.goAwaySent()) && connection.numActiveStreams() == 0) {
             beforeGrpc.close();
         }
     }

@@ -7,21 +7,27 @@ import static io.redpoll.testing.Http2Frames.GOAWAY;
 import static io.redpoll.testing.Http2Frames.HEADERS;
 import static io.redpoll.testing.Http2Frames.PREFACE;
 import static io.redpoll.testing.Http2Frames.SETTINGS;
+import static io.redpoll.testing.Http2Frames.WINDOW_UPDATE;
 import static io.redpoll.testing.Http2Frames.frame;
 import static io.redpoll.testing.Http2Frames.literals;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.rpc.ChangeUsers;
+import io.redpoll.proto.rpc.ControlGrpc;
 import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.proto.rpc.PeersGrpc;
+import io.redpoll.proto.rpc.Proposal;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -69,6 +75,27 @@ class ResponseCheckTest {
         assertEquals(Status.Code.NOT_FOUND, failure.getStatus().getCode());
     }
 
+    @Test
+    void channelEndsAlthoughItsServerDoesNotRead() throws Exception {
+        try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var channel = PeerChannels.anonymous()
+                    .unbounded()
+                    .to("127.0.0.1", listener.getLocalPort())
+                    .build();
+            var large = Proposal.newBuilder().setUsers(ChangeUsers.newBuilder().addUsers("x".repeat(20 << 20)));
+            ControlGrpc.newFutureStub(channel).propose(large.build());
+            try (var socket = listener.accept()) {
+                awaitCall(socket);
+                var increment = ByteBuffer.allocate(4).putInt(1 << 30).array();
+                socket.getOutputStream().write(frame(WINDOW_UPDATE, 0, 0, increment));
+                socket.getOutputStream().write(frame(WINDOW_UPDATE, 0, STREAM, increment));
+                socket.getInputStream().skipNBytes(1 << 20);
+
+                assertTrue(channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS));
+            }
+        }
+    }
+
     private static byte[] goAway(int lastStream) {
         return frame(GOAWAY, 0, 0, ByteBuffer.allocate(8).putInt(lastStream).array());
     }
@@ -107,23 +134,27 @@ class ResponseCheckTest {
 
     private static byte[] respondUntilClosed(ServerSocket listener, byte[] response) throws IOException {
         try (var socket = listener.accept()) {
-            var in = new DataInputStream(socket.getInputStream());
-            var out = socket.getOutputStream();
-            var request = new StringBuilder();
-            while (!request.toString().endsWith("UPGRADE\r\n")) {
-                request.append((char) in.readUnsignedByte());
-            }
-            out.write("+OK\r\n".getBytes(US_ASCII));
-            in.skipNBytes(PREFACE.length());
-            out.write(frame(SETTINGS, 0, 0, new byte[0]));
-            int type;
-            do {
-                int lengthAndType = in.readInt();
-                type = lengthAndType & 0xff;
-                in.skipNBytes(5 + (lengthAndType >>> 8));
-            } while (type != HEADERS);
-            out.write(response);
-            return in.readAllBytes();
+            awaitCall(socket);
+            socket.getOutputStream().write(response);
+            return socket.getInputStream().readAllBytes();
         }
+    }
+
+    private static void awaitCall(Socket socket) throws IOException {
+        var in = new DataInputStream(socket.getInputStream());
+        var out = socket.getOutputStream();
+        var request = new StringBuilder();
+        while (!request.toString().endsWith("UPGRADE\r\n")) {
+            request.append((char) in.readUnsignedByte());
+        }
+        out.write("+OK\r\n".getBytes(US_ASCII));
+        in.skipNBytes(PREFACE.length());
+        out.write(frame(SETTINGS, 0, 0, new byte[0]));
+        int type;
+        do {
+            int lengthAndType = in.readInt();
+            type = lengthAndType & 0xff;
+            in.skipNBytes(5 + (lengthAndType >>> 8));
+        } while (type != HEADERS);
     }
 }
