@@ -239,14 +239,14 @@ public final class Admission {
     /// @param restrictions the restrictions at the time when the script began, so that a change of the node's state
     ///     does not stop it half-way
     /// @param hasRoom whether there is memory for writes, or the script has written already
-    /// @param isUnlimited whether to allow commands that are normally forbidden in scripts (DEBUG
+    /// @param isExempt whether to allow the command although it is forbidden in scripts (DEBUG
     ///     SET-DISABLE-DENY-SCRIPTS)
     static @Nullable CommandException inScript(
-            Command command, int arguments, Bounds bounds, int restrictions, boolean hasRoom, boolean isUnlimited) {
+            Command command, int arguments, Bounds bounds, int restrictions, boolean hasRoom, boolean isExempt) {
         if (!command.accepts(arguments)) {
             return CommandException.SCRIPT_WRONG_ARITY;
         }
-        if ((command.has(Flag.NOSCRIPT) && !isUnlimited) || command.has(Flag.CHANGES_CLUSTER)) {
+        if ((command.has(Flag.NOSCRIPT) && !isExempt) || command.has(Flag.CHANGES_CLUSTER)) {
             return CommandException.NOT_FROM_SCRIPT;
         }
         if (bounds.isReadOnly() && (command.isWrite || command.has(Flag.MAY_REPLICATE))) {

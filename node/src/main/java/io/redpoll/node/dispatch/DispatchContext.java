@@ -43,7 +43,7 @@ public final class DispatchContext implements AutoCloseable {
     private final Queue<Dispatcher> idleDispatchers = new ConcurrentLinkedQueue<>();
     private final Semaphore mayBorrow = new Semaphore(BORROWED_DISPATCHERS_MAX);
     private final AtomicLong flushes = new AtomicLong();
-    private volatile boolean scriptsRunAll;
+    private volatile boolean scriptsMayDebug;
     private final ReentrantReadWriteLock evicting = new ReentrantReadWriteLock();
 
     /// Creates a context without commands, because some are declared in packages that depend on this one. Call
@@ -96,13 +96,13 @@ public final class DispatchContext implements AutoCloseable {
         mayBorrow.release();
     }
 
-    /// Sets whether scripts may run commands that are forbidden in scripts, for tests (DEBUG SET-DISABLE-DENY-SCRIPTS).
-    public void letScriptsRunAll(boolean may) {
-        scriptsRunAll = may;
+    /// Sets whether scripts may run DEBUG PROTOCOL, for tests (DEBUG SET-DISABLE-DENY-SCRIPTS).
+    public void letScriptsDebug(boolean may) {
+        scriptsMayDebug = may;
     }
 
-    boolean scriptsRunAll() {
-        return scriptsRunAll;
+    boolean scriptsMayDebug() {
+        return scriptsMayDebug;
     }
 
     public CommandTable table() {

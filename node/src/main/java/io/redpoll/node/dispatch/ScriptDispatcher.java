@@ -182,8 +182,9 @@ final class ScriptDispatcher implements ScriptCalls {
         if (command == Command.UNKNOWN || (command.hasSubcommands() && count > 1)) {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
-        var refused =
-                Admission.inScript(command, count, bounds, restrictions, hasRoom || written, shared.scriptsRunAll());
+        boolean isExempt =
+                shared.scriptsMayDebug() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");
+        var refused = Admission.inScript(command, count, bounds, restrictions, hasRoom || written, isExempt);
         if (refused != null) {
             timer.refused(command);
             throw refused;

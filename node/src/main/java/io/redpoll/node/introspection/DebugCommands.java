@@ -114,7 +114,7 @@ public final class DebugCommands implements Family {
                 call.reply().ok();
             }
             case "set-disable-deny-scripts" -> {
-                dispatch.letScriptsRunAll(!argument.is("0"));
+                dispatch.letScriptsDebug(!argument.is("0"));
                 call.reply().ok();
             }
             case "pause-cron", "dict-resizing", "quicklist-packed-threshold", "set-skip-checksum-validation" ->

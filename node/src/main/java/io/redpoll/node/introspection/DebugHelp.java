@@ -43,7 +43,7 @@ final class DebugHelp {
             "SET-ACTIVE-EXPIRE <0|1>",
             "    Switches the background removal of expired keys on or off.",
             "SET-DISABLE-DENY-SCRIPTS <0|1>",
-            "    Does nothing yet.",
+            "    Allows DEBUG PROTOCOL in scripts.",
             "SET-SKIP-CHECKSUM-VALIDATION <0|1>",
             "    Does nothing yet.",
             "SLEEP <seconds>",

@@ -192,4 +192,20 @@ class DebugCommandsTest {
             assertEquals("$value:7", peer.ask("GET key:7"));
         }
     }
+
+    @Test
+    void scriptsCanBeAllowedOnlyToAskForSampleReplies() {
+        try (var node = TestServers.start("--enable-debug-command", "yes")) {
+            transcriptWith(node, """
+                > DEBUG SET-DISABLE-DENY-SCRIPTS 1
+                < +OK
+                > EVAL "return redis.pcall('debug', 'protocol', 'integer')" 0
+                < :12345
+                > EVAL "return redis.pcall('eval', 'return 1', 0)" 0
+                < -ERR This Redis command is not allowed from script
+                > EVAL "return redis.pcall('debug', 'digest')" 0
+                < -ERR This Redis command is not allowed from script
+                """);
+        }
+    }
 }
