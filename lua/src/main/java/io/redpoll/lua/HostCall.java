@@ -53,6 +53,7 @@ public final class HostCall {
 
     /// An argument, null if it is nil or absent.
     public @Nullable Object at(int number) {
+        run().checkpoint(); // thousands of arguments can be the same long string
         return number <= count ? coroutine.stack[base + number - 1] : null;
     }
 

@@ -48,6 +48,14 @@ final class LibraryBoundsTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"math.max(", "string.char(", "bit.bor(", "string.format(('%d'):rep(7000), "})
+    void callsWithManyLongArgumentsAreStopped(String call) throws InterruptedException {
+        Stopping.assertStopped(
+                run(1L << 30),
+                "local s, t = ('0'):rep(1e6), {} for i = 1, 7000 do t[i] = s end " + call + "unpack(t))");
+    }
+
+    @ParameterizedTest
     @Timeout(30)
     @ValueSource(
             strings = {
