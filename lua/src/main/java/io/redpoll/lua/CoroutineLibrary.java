@@ -144,6 +144,8 @@ final class CoroutineLibrary {
                 throw text == null ? new LuaError(value) : inner.error(text);
             }
         };
-        call.push(new HostFunction(resumption, coroutine));
+        var wrapper = new HostFunction(resumption, coroutine);
+        call.push(wrapper);
+        call.run().charge(wrapper.bytes());
     }
 }

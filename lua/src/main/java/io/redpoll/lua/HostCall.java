@@ -114,6 +114,7 @@ public final class HostCall {
         if (converted == null) {
             throw typeError(number, "string");
         }
+        run().charge(40L + converted.length());
         return converted;
     }
 

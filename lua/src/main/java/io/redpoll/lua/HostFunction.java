@@ -32,4 +32,9 @@ public final class HostFunction extends LuaFunction {
         this.body = body;
         this.kept = kept;
     }
+
+    /// The heap that the function takes, without the values that it keeps.
+    public long bytes() {
+        return OBJECT_BYTES + 8L * kept.length;
+    }
 }

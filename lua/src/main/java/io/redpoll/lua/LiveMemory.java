@@ -79,7 +79,7 @@ final class LiveMemory {
             case HostFunction function -> {
                 if (function.visit != visit) {
                     function.visit = visit;
-                    bytes += HostFunction.OBJECT_BYTES + 8L * function.kept.length;
+                    bytes += function.bytes();
                     pending.add(function);
                 }
             }

@@ -4,6 +4,10 @@ import org.jspecify.annotations.Nullable;
 
 /// An error of a script, which can be any Lua value. `pcall` catches it.
 public final class LuaError extends RuntimeException {
+    // Shared, because a script gets these texts without a charge.
+    private static final LuaString NO_MEMORY = LuaString.of("not enough memory");
+    private static final LuaString HANDLER_FAILED = LuaString.of("error in error handling");
+
     private final transient @Nullable Object value;
     private transient @Nullable LuaString source;
     private int line = -1;
@@ -21,15 +25,15 @@ public final class LuaError extends RuntimeException {
 
     /// The error for the memory limit. No handler of `xpcall` is called for it.
     static LuaError ofMemory() {
-        return withoutHandler("not enough memory");
+        return withoutHandler(NO_MEMORY);
     }
 
     /// The error that is raised if an error handler itself fails.
     static LuaError inHandler() {
-        return withoutHandler("error in error handling");
+        return withoutHandler(HANDLER_FAILED);
     }
 
-    private static LuaError withoutHandler(String message) {
+    private static LuaError withoutHandler(LuaString message) {
         var error = new LuaError(message);
         error.isForHandlers = false;
         return error;

@@ -269,15 +269,19 @@ final class Operations {
 
     private static LuaString join(LuaRun run, @Nullable Object[] stack, int first, int last) {
         long length = 0;
+        long convertedBytes = 0; // the texts of numbers stay in their registers
         for (int i = first; i <= last; i++) {
             var text = java.util.Objects.requireNonNull(run.asString(stack[i]));
+            if (stack[i] instanceof Double) {
+                convertedBytes += 40 + text.length();
+            }
             stack[i] = text;
             length += text.length();
         }
         if (length > Integer.MAX_VALUE - 64) {
             throw run.error("string length overflow");
         }
-        run.charge(40 + length);
+        run.charge(40 + length + convertedBytes);
         byte[] bytes = new byte[(int) length];
         int at = 0;
         for (int i = first; i <= last; i++) {

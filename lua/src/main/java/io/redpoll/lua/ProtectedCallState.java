@@ -31,7 +31,7 @@ final class ProtectedCallState {
         var error = switch (failure) {
             case LuaError own -> run.counted(own);
             case OutOfMemoryError _ -> LuaError.ofMemory();
-            default -> run.error("stack overflow");
+            default -> run.counted(run.error("stack overflow"));
         };
         var at = run.current;
         var frame = at.frame();

@@ -3,7 +3,6 @@ package io.redpoll.lua.library;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.LuaNull;
 import io.redpoll.lua.LuaRun;
-import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 
 /// `cjson`: converts values to JSON and back.
@@ -44,8 +43,8 @@ public final class JsonLibrary {
                 .add("decode_invalid_numbers", call -> changing(call).decodesInvalid(call))
                 .add("new", call -> call.push(new JsonLibrary(false).table(call.run())))
                 .add("null", LuaNull.VALUE)
-                .add("_NAME", LuaString.of("cjson"))
-                .add("_VERSION", LuaString.of("2.1.0"))
+                .add("_NAME", run.string("cjson"))
+                .add("_VERSION", run.string("2.1.0"))
                 .table();
     }
 

@@ -2,7 +2,6 @@ package io.redpoll.lua.library;
 
 import io.redpoll.lua.HostFunction;
 import io.redpoll.lua.LuaRun;
-import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +23,7 @@ final class LibraryTable {
     }
 
     LibraryTable add(String name, @Nullable Object value) {
-        table.put(run, LuaString.of(name), value);
+        table.put(run, run.string(name), value);
         return this;
     }
 

@@ -109,8 +109,9 @@ final class PatternFunctions {
         var source = call.string(2);
         var pattern = pattern(call, source, false);
         var matches = new Matches(subject, pattern);
-        call.run().charge(120);
-        call.push(new HostFunction(matches::next, subject, source, new HostFunction.KeptBytes(pattern.bytes())));
+        var iterator = new HostFunction(matches::next, subject, source, new HostFunction.KeptBytes(pattern.bytes()));
+        call.run().charge(iterator.bytes() + pattern.bytes());
+        call.push(iterator);
     }
 
     /// The state of one iterator of `gmatch`.
