@@ -82,6 +82,7 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
             context.fireChannelActive();
             context.pipeline().remove(this); // passes on the first bytes of HTTP/2
         } else {
+            in.skipBytes(in.readableBytes());
             fail(context, refusal(reply.startsWith("-") ? reply.substring(1) : reply));
         }
     }

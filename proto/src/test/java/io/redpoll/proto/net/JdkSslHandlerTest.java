@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.security.NoSuchAlgorithmException;
 import javax.net.ssl.SSLContext;
@@ -50,6 +52,18 @@ class JdkSslHandlerTest {
     @Test
     void overlongRecordClosesTheConnection() {
         channel.pipeline().fireChannelRead(startOfRecord(65_000, 20_000));
+
+        assertFalse(channel.isOpen());
+    }
+
+    @Test
+    void closeDoesNotWaitForAPeerThatDoesNotRead() {
+        channel.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void flush(ChannelHandlerContext context) {}
+        });
+
+        channel.pipeline().close();
 
         assertFalse(channel.isOpen());
     }
