@@ -5,7 +5,10 @@ import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledDirectByteBuf;
 import io.netty.buffer.UnpooledHeapByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -50,6 +53,9 @@ final class InboundFrames extends ChannelDuplexHandler {
     private boolean chargesUnsent;
     private int framesSinceYield;
     private int callsSinceYield;
+    private boolean isEncrypted;
+    private int encryptedWrites;
+    private final ChannelFutureListener onWritten = _ -> encryptedWrites--;
     private long queuedHeapBytes;
     private long queuedNativeBytes;
 
@@ -70,6 +76,11 @@ final class InboundFrames extends ChannelDuplexHandler {
     ///     wait for them are lost if the connection ends
     static InboundFrames fromServer(PeerMemory.Usage usage, boolean yieldsToTasks) {
         return new InboundFrames(usage, true, yieldsToTasks);
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        isEncrypted = context.pipeline().get(SslHandler.class) != null;
     }
 
     @Override
@@ -189,12 +200,22 @@ final class InboundFrames extends ChannelDuplexHandler {
         context.fireChannelReadComplete();
         var unsent = context.channel().unsafe().outboundBuffer();
         if (unsent != null) { // null if the channel is closed
-            long heapBytes = (long) unsent.size() * BUFFER_OVERHEAD_BYTES;
+            long heapBytes = (long) Math.max(unsent.size(), encryptedWrites) * BUFFER_OVERHEAD_BYTES;
             long nativeBytes = unsent.totalPendingWriteBytes() + unread.capacity();
             usage.charge(heapBytes - queuedHeapBytes, nativeBytes - queuedNativeBytes);
             queuedHeapBytes = heapBytes;
             queuedNativeBytes = nativeBytes;
         }
+    }
+
+    /// Counts unfinished writes, because TLS merges them into one buffer, which keeps the promise of each.
+    @Override
+    public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        if (isEncrypted && !promise.isVoid()) {
+            encryptedWrites++;
+            promise.addListener(onWritten);
+        }
+        context.write(message, promise);
     }
 
     /// gRPC asks for more after each read.

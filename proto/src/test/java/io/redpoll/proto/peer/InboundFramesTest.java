@@ -1,9 +1,11 @@
 package io.redpoll.proto.peer;
 
+import static io.redpoll.testing.Http2Frames.ACK;
 import static io.redpoll.testing.Http2Frames.DATA;
 import static io.redpoll.testing.Http2Frames.END_HEADERS;
 import static io.redpoll.testing.Http2Frames.HEADERS;
 import static io.redpoll.testing.Http2Frames.PREFACE;
+import static io.redpoll.testing.Http2Frames.SETTINGS;
 import static io.redpoll.testing.Http2Frames.frame;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -14,6 +16,9 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslHandler;
+import java.security.NoSuchAlgorithmException;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 class InboundFramesTest {
@@ -75,6 +80,24 @@ class InboundFramesTest {
         assertEquals(InboundFrames.CALLS_AT_ONCE_MAX, queuedTasksMax);
         channel.finishAndReleaseAll();
         usage.close();
+    }
+
+    /// The handshake never ends, so no write does.
+    @Test
+    void writesThatTlsHoldsAreCharged() throws NoSuchAlgorithmException {
+        var usage = new PeerMemory(512 << 10).open(true, () -> {});
+        var engine = SSLContext.getDefault().createSSLEngine();
+        engine.setUseClientMode(false);
+        var channel = new EmbeddedChannel(new SslHandler(engine), new InboundFrames(usage));
+        for (int i = 0; i < 9_000; i++) {
+            channel.write(Unpooled.wrappedBuffer(frame(SETTINGS, ACK, 0, new byte[0])));
+        }
+
+        channel.pipeline().fireChannelReadComplete();
+
+        assertTrue(usage.isClosed());
+        channel.pipeline().remove(SslHandler.class);
+        channel.finishAndReleaseAll();
     }
 
     private final class TaskForEachFrame extends SimpleChannelInboundHandler<ByteBuf> {
