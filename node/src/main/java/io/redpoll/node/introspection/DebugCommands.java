@@ -89,12 +89,12 @@ public final class DebugCommands implements Family {
         switch (word) {
             case "help" -> DebugHelp.write(call.reply());
             case "digest" -> {
-                requireAlone(call);
+                moveToWorker(call);
                 call.reply().simple(inspector.digestOfAll());
             }
             case "structsize" -> call.reply().bulk("bits:64 record-header:8 bucket:64 table-entry:8 ");
             case "loadaof" -> {
-                requireAlone(call);
+                moveToWorker(call);
                 reload(call, true);
                 LOG.log(Level.WARNING, "Append Only File loaded by DEBUG LOADAOF");
             }
@@ -154,7 +154,7 @@ public final class DebugCommands implements Family {
         switch (word) {
             case "reload" -> {
                 requireReloadOptions(call);
-                requireAlone(call);
+                moveToWorker(call);
                 reload(call, false);
                 LOG.log(Level.WARNING, "DB reloaded by DEBUG RELOAD");
             }
@@ -163,7 +163,7 @@ public final class DebugCommands implements Family {
                 if (call.count() < 3 || call.count() > 5) {
                     return false;
                 }
-                requireAlone(call);
+                moveToWorker(call);
                 populate.run(call);
             }
             case "stringmatch-len" -> {
@@ -204,10 +204,12 @@ public final class DebugCommands implements Family {
         return true;
     }
 
-    private static void requireAlone(Call call) {
+    /// For subcommands that wait for locks. An event loop that waited would not read SCRIPT KILL.
+    private static void moveToWorker(Call call) {
         if (call.session().isQueueing()) {
             throw CommandException.error("this DEBUG subcommand is not allowed inside a transaction");
         }
+        call.expect(Long.MAX_VALUE);
     }
 
     private static void requireReloadOptions(Call call) {
@@ -252,7 +254,7 @@ public final class DebugCommands implements Family {
     }
 
     private void digestValues(Call call) {
-        requireAlone(call);
+        moveToWorker(call);
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
             call.reply().simple(inspector.digestOf(call.session().db(), call.at(i)));
@@ -260,7 +262,7 @@ public final class DebugCommands implements Family {
     }
 
     private void object(Call call, Slice key) {
-        requireAlone(call);
+        moveToWorker(call);
         var text = describe(call, key);
         if (text.isEmpty()) {
             throw NO_SUCH_KEY;
@@ -275,7 +277,7 @@ public final class DebugCommands implements Family {
     }
 
     private void requireEncoding(Call call, Slice key, List<String> encodings, String otherwise) {
-        requireAlone(call);
+        moveToWorker(call);
         var encoding = inspector.look(
                 call.session().db(),
                 key,

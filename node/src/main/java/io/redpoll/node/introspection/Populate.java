@@ -36,7 +36,6 @@ final class Populate {
         if (size > VALUE_BYTES_MAX) {
             throw OUT_OF_RANGE;
         }
-        call.expect(count);
         call.session().requireRoom(2 * size); // the value, and the request that contains it
         try (var client = new InternalClient(dispatch);
                 var arena = Arena.ofConfined()) {

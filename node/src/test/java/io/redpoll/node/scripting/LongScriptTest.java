@@ -1,6 +1,7 @@
 package io.redpoll.node.scripting;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -368,6 +369,25 @@ class LongScriptTest {
             var reply = peer.ask("EVAL \"local t = {} " + text + "\" 0");
             assertEquals("-ERR not enough memory script:", reply.substring(0, 30));
             assertEquals("+PONG", peer.ask("PING"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"OBJECT k", "DIGEST", "DIGEST-VALUE k", "LISTPACK k", "POPULATE 1", "RELOAD", "LOADAOF"})
+    void debugDoesNotWaitForAScriptOnTheEventLoop(String subcommand) throws Exception {
+        try (var debugged = TestServers.start("--io-threads", "1", "--enable-debug-command", "yes");
+                var script = new RespClient(debugged.port());
+                var debug = new RespClient(debugged.port());
+                var other = new RespClient(debugged.port())) {
+            other.ask("RPUSH k element");
+            script.send("EVAL \"while true do end\" 0");
+            Await.until("it runs", () -> other.ask("FUNCTION KILL").startsWith("-BUSY"));
+            debug.send("DEBUG " + subcommand);
+            assertTrue(debug.isSilent(50));
+
+            assertEquals("+OK", other.ask("SCRIPT KILL"));
+            var reply = debug.read();
+            assertFalse(reply.startsWith("-"), reply);
         }
     }
 }
