@@ -8,6 +8,6 @@ public final class Ids {
 
     /// Whether an ID from a peer is safe to keep and to write to a file: it is one short line.
     public static boolean isValid(String id) {
-        return id.length() <= LENGTH_MAX && id.indexOf('\n') < 0;
+        return id.length() <= LENGTH_MAX && id.indexOf('\n') < 0 && id.indexOf('\r') < 0;
     }
 }
