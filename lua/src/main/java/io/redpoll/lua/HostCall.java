@@ -114,7 +114,7 @@ public final class HostCall {
         if (converted == null) {
             throw typeError(number, "string");
         }
-        run().charge(40L + converted.length());
+        run().chargeString(converted.length());
         return converted;
     }
 

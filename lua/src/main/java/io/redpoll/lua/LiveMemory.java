@@ -58,7 +58,7 @@ final class LiveMemory {
             case LuaString string -> {
                 if (string.visit != visit) {
                     string.visit = visit;
-                    bytes += 40L + string.length();
+                    bytes += LuaString.OVERHEAD_BYTES + string.length();
                 }
             }
             case LuaTable table -> {

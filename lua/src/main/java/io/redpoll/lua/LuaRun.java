@@ -308,9 +308,14 @@ public final class LuaRun {
         return LiveMemory.of(functions, bytesMax);
     }
 
+    /// Like [#charge(long)], for a string of this many bytes.
+    public void chargeString(long length) {
+        charge(LuaString.OVERHEAD_BYTES + length);
+    }
+
     /// Creates a string from new bytes, and counts its memory. The bytes must not be changed any more.
     public LuaString string(byte[] bytes) {
-        charge(40L + bytes.length);
+        chargeString(bytes.length);
         return LuaString.wrap(bytes);
     }
 
@@ -324,7 +329,7 @@ public final class LuaRun {
     LuaError counted(LuaError error) {
         try {
             if (error.value() instanceof LuaString message) {
-                charge(40L + message.length());
+                chargeString(message.length());
             }
             return error;
         } catch (LuaError full) {

@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A Lua string: immutable bytes without a character set.
 public final class LuaString implements Comparable<LuaString> {
+    /// The memory of a string besides its bytes.
+    static final long OVERHEAD_BYTES = 40;
+
     private static final int EXCERPT_BYTES_MAX = 16 << 10;
 
     public static final LuaString EMPTY = new LuaString(new byte[0]);

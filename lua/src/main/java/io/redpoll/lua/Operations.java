@@ -269,11 +269,10 @@ final class Operations {
 
     private static LuaString join(LuaRun run, @Nullable Object[] stack, int first, int last) {
         long length = 0;
-        long convertedBytes = 0; // the texts of numbers stay in their registers
         for (int i = first; i <= last; i++) {
             var text = java.util.Objects.requireNonNull(run.asString(stack[i]));
             if (stack[i] instanceof Double) {
-                convertedBytes += 40 + text.length();
+                run.chargeString(text.length()); // it stays in its register, also after an error
             }
             stack[i] = text;
             length += text.length();
@@ -281,7 +280,7 @@ final class Operations {
         if (length > Integer.MAX_VALUE - 64) {
             throw run.error("string length overflow");
         }
-        run.charge(40 + length + convertedBytes);
+        run.chargeString(length);
         byte[] bytes = new byte[(int) length];
         int at = 0;
         for (int i = first; i <= last; i++) {

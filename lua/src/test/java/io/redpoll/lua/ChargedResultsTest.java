@@ -53,6 +53,23 @@ class ChargedResultsTest {
         assertEquals("{}", unchargedBytes.toString());
     }
 
+    @Test
+    void numbersInARefusedConcatenationAreCharged() {
+        long bytes = allocatedByRefusedConcatenation(1.0) - allocatedByRefusedConcatenation(LuaString.of("1"));
+
+        assertTrue(bytes > 100 * LuaString.OVERHEAD_BYTES, bytes + " bytes for 100 numbers");
+    }
+
+    private long allocatedByRefusedConcatenation(Object part) {
+        var text = "local long, part = ... return long" + " .. part".repeat(100);
+        var run = new LuaRun(globals, 1 << 20);
+
+        var results = run.call(pcall, run.load(Scripts.compile(text)), LuaString.wrap(new byte[1 << 20]), part);
+
+        assertEquals(LuaString.of("not enough memory"), results[1]);
+        return run.allocatedBytes();
+    }
+
     /// Measures only the last of three calls, so that shared constants do not count.
     private void check(HostCall call) {
         var arguments = new @Nullable Object[call.count() - 1];

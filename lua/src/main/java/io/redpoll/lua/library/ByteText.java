@@ -9,8 +9,6 @@ import java.util.Arrays;
 final class ByteText {
     private static final int FIRST_CAPACITY = 64;
     private static final int CAPACITY_MAX = Integer.MAX_VALUE - 16;
-    /// The memory of a string besides its bytes.
-    private static final int STRING_BYTES = 40;
 
     private final LuaRun run;
     private byte[] bytes;
@@ -100,7 +98,7 @@ final class ByteText {
             return LuaString.EMPTY;
         }
         boolean isFull = size == bytes.length;
-        run.charge(STRING_BYTES + (isFull ? 0L : size));
+        run.chargeString(isFull ? 0 : size);
         run.hold(-bytes.length);
         return isFull ? LuaString.wrap(bytes) : LuaString.copyOf(bytes, 0, size);
     }

@@ -189,7 +189,7 @@ final class JsonTokens {
     }
 
     private void finishString(byte[] bytes, int from, int to) {
-        run.charge(40L + to - from);
+        run.chargeString(to - from);
         type = Type.STRING;
         value = LuaString.copyOf(bytes, from, to);
         at++;

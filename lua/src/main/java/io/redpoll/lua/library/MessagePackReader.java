@@ -139,7 +139,7 @@ final class MessagePackReader {
 
     private void string(long length) {
         need(length + 1);
-        call.run().charge(40 + length);
+        call.run().chargeString(length);
         int from = at + 1;
         at = from + (int) length;
         deliver(LuaString.copyOf(packed, from, at));

@@ -253,7 +253,7 @@ final class PatternMatch {
     }
 
     private LuaString text(int from, int to) {
-        call.run().charge(40L + to - from);
+        call.run().chargeString(to - from);
         return LuaString.copyOf(subject, from, to);
     }
 

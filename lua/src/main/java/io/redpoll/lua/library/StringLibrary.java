@@ -129,7 +129,7 @@ public final class StringLibrary {
             call.push(LuaString.EMPTY);
             return;
         }
-        call.run().charge(40 + last - first + 1);
+        call.run().chargeString(last - first + 1);
         call.push(string.substring((int) first - 1, (int) last));
     }
 

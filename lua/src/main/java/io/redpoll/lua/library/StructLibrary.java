@@ -150,7 +150,7 @@ public final class StructLibrary {
     }
 
     private static void pushText(HostCall call, byte[] bytes, int from, int to) {
-        call.run().charge(40L + to - from);
+        call.run().chargeString(to - from);
         call.push(LuaString.copyOf(bytes, from, to));
     }
 
