@@ -295,19 +295,20 @@ public final class Config {
             throw new ConfigException(
                     "Unknown option or number of arguments for CONFIG SET - '" + assignment.name + "'");
         }
-        if (!takes(setting, assignment.value)) {
-            throw failed(assignment.name, "can't set immutable config");
-        }
-        if (setting.isGuarded() && !get(guardsAreOff)) {
-            throw failed(assignment.name, "can't set protected config");
+        var refusal = refusal(setting, assignment.value);
+        if (refusal != null) {
+            throw failed(assignment.name, refusal);
         }
         if (into.put(setting, assignment) != null) {
             throw failed(assignment.name, "duplicate parameter");
         }
     }
 
-    private <T> boolean takes(Setting<T> setting, String value) {
-        return setting.takes(get(setting), value);
+    private <T> @Nullable String refusal(Setting<T> setting, String value) {
+        if (!setting.takes(get(setting), value)) {
+            return "can't set immutable config";
+        }
+        return get(guardsAreOff) ? null : setting.guardRefusal(get(setting), value);
     }
 
     private static <T> void change(Setting<T> setting, String value, Map<Setting<?>, Object> values)

@@ -5,6 +5,8 @@ import io.redpoll.proto.bytes.Slice;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// A directive: its name, type and default, and when it may change. Declared once, by the [Settings] of the package
@@ -15,7 +17,8 @@ public final class Setting<T> {
     private final T initial;
     private final Map<String, Slice> names = new TreeMap<>();
     private boolean isFixed;
-    private boolean isGuarded;
+    private BiPredicate<T, String> isGuarded = (_, _) -> false;
+    private String guardRefusal = "can't set protected config";
     private boolean isRepeatable;
     private boolean isWithoutEffect;
     private boolean isHidden;
@@ -48,7 +51,17 @@ public final class Setting<T> {
 
     /// Lets the directive change at run time only if `enable-protected-configs` allows it.
     Setting<T> guarded() {
-        isGuarded = true;
+        isGuarded = (_, _) -> true;
+        return this;
+    }
+
+    /// Like [#guarded()], except for the present value and for values that match.
+    ///
+    /// @param refusal the error for other values
+    Setting<T> guardedUnless(Pattern harmless, String refusal) {
+        isGuarded = (present, value) ->
+                !value.equals(print(present)) && !harmless.matcher(value).matches();
+        guardRefusal = refusal;
         return this;
     }
 
@@ -129,8 +142,10 @@ public final class Setting<T> {
         return isOnlyInFile;
     }
 
-    boolean isGuarded() {
-        return isGuarded;
+    /// Why CONFIG SET needs `enable-protected-configs` for this value; null if it does not.
+    @Nullable
+    String guardRefusal(T present, String value) {
+        return isGuarded.test(present, value) ? guardRefusal : null;
     }
 
     /// All names of the directive, each mapped to the same name as bytes.

@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /// Settings of TLS for clients. Relative paths are resolved against `dir`.
 ///
@@ -68,15 +69,19 @@ public record TlsConfig(
     private static final List<String> VERSIONS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
     private static final List<String> VERSIONS_BY_DEFAULT = List.of("TLSv1.2", "TLSv1.3");
 
+    /// Empty, or a path such as `tls/ca.crt`, `server.key.2` or `/run/secrets/tls_cert`.
+    private static final Pattern PEM_PATH =
+            Pattern.compile("(?i)|(.*[/._-])?(pem|crt|cert?|key|ca)|.*\\.(pem|crt|cert?|key)[._-][^/]{1,255}");
+
     static final Settings ALL = new Settings();
     static final Setting<Integer> TLS_PORT = ALL.number("tls-port", 0, 0, 65_535);
-    static final Setting<String> TLS_CERT_FILE = ALL.add("tls-cert-file", path(), "");
-    static final Setting<String> TLS_KEY_FILE = ALL.add("tls-key-file", path(), "");
+    static final Setting<String> TLS_CERT_FILE = pemFile("tls-cert-file");
+    static final Setting<String> TLS_KEY_FILE = pemFile("tls-key-file");
     static final Setting<String> TLS_KEY_FILE_PASS = ALL.text("tls-key-file-pass", "");
-    static final Setting<String> TLS_CLIENT_CERT_FILE = ALL.add("tls-client-cert-file", path(), "");
-    static final Setting<String> TLS_CLIENT_KEY_FILE = ALL.add("tls-client-key-file", path(), "");
+    static final Setting<String> TLS_CLIENT_CERT_FILE = pemFile("tls-client-cert-file");
+    static final Setting<String> TLS_CLIENT_KEY_FILE = pemFile("tls-client-key-file");
     static final Setting<String> TLS_CLIENT_KEY_FILE_PASS = ALL.text("tls-client-key-file-pass", "");
-    static final Setting<String> TLS_CA_CERT_FILE = ALL.add("tls-ca-cert-file", path(), "");
+    static final Setting<String> TLS_CA_CERT_FILE = pemFile("tls-ca-cert-file");
     static final Setting<String> TLS_CA_CERT_DIR = ALL.add("tls-ca-cert-dir", path(), "");
     static final Setting<Clients> TLS_AUTH_CLIENTS = ALL.choice("tls-auth-clients", Clients.class, Clients.YES);
     static final Setting<ClientName> TLS_AUTH_CLIENTS_USER =
@@ -165,6 +170,14 @@ public record TlsConfig(
         return VERSIONS.stream()
                 .filter(version -> wanted.contains(Ascii.toLowerCase(version)))
                 .toList();
+    }
+
+    /// Clients and peers control the content of some files that this process writes, but not their names. A
+    /// forged key in such a file could take any time and memory to parse.
+    private static Setting<String> pemFile(String name) {
+        var refusal = "Unable to update TLS configuration. " + name
+                + " must end in .pem, .crt or .key, unless enable-protected-configs is on";
+        return ALL.add(name, path(), "").guardedUnless(PEM_PATH, refusal);
     }
 
     private static ValueType<String> path() {

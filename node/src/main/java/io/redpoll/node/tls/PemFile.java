@@ -6,7 +6,6 @@ import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.regex.Pattern;
 import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.util.encoders.DecoderException;
 import org.bouncycastle.util.io.pem.PemObject;
@@ -21,39 +20,12 @@ final class PemFile extends PEMParser {
     /// files.
     static final String HASHED_NAMES = "[0-9a-f]{8}\\.[0-9]+";
 
-    private static final Pattern USUAL_NAME = Pattern.compile("(?i).*\\.(pem|crt|cert?|key)|" + HASHED_NAMES);
-
-    /// The first lines that OpenSSL's commands write.
-    private static final Pattern USUAL_START =
-            Pattern.compile("-----BEGIN |Bag Attributes|Certificate:|subject=|(RSA )?Private-Key:");
-
     private final String kind;
 
     /// @param kind the end of the blocks' labels, such as `PRIVATE KEY`
     PemFile(Path file, String kind) throws IOException {
-        super(new StringReader(trustedText(file)));
+        super(new StringReader(text(file)));
         this.kind = kind;
-    }
-
-    /// Clients can put blocks into the files that this process writes, and name these in CONFIG SET. A forged key
-    /// can take any time and memory to parse. So a file needs a sign that it is the operator's: its name, its
-    /// permissions, or its first line. A temporary file may begin with any bytes from a master.
-    private static String trustedText(Path file) throws IOException {
-        if (USUAL_NAME.matcher(String.valueOf(file.getFileName())).matches()) {
-            return text(file);
-        }
-        var real = file.toRealPath();
-        var text = text(real);
-        var start = text.lines()
-                .filter(line -> !line.isBlank() && !line.startsWith("#"))
-                .findFirst();
-        boolean isTemporary = String.valueOf(real.getFileName()).startsWith("temp-");
-        if (isTemporary
-                || (Files.isWritable(real)
-                        && !USUAL_START.matcher(start.orElse("")).lookingAt())) {
-            throw new IOException("it does not look like a PEM file. If it is one, let its name end in .pem");
-        }
-        return text;
     }
 
     private static String text(Path file) throws IOException {

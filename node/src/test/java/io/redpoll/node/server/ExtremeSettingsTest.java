@@ -30,7 +30,7 @@ class ExtremeSettingsTest {
 
     @Test
     void certificateIsNotReadFromADevice(@TempDir Path directory) throws IOException {
-        try (var server = new TlsServer(directory);
+        try (var server = new TlsServer(directory, "--enable-protected-configs", "yes");
                 var client = server.operator()) {
             var reply = client.ask("CONFIG SET tls-cert-file /dev/null");
             assertTrue(reply.contains("not a regular file"), reply);

@@ -149,7 +149,7 @@ class TlsKeysTest {
             assertEquals("+OK", client.ask("SAVE"));
             var reply = client.ask(
                     "CONFIG SET tls-port 1 tls-auth-clients no tls-cert-file %s tls-key-file %s".formatted(file, file));
-            assertTrue(reply.contains("does not look like a PEM file"), reply);
+            assertTrue(reply.contains("must end in .pem"), reply);
         }
     }
 }

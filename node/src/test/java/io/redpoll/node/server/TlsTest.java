@@ -128,6 +128,7 @@ class TlsTest {
             var other = server.authority.issue("other");
             for (var wrong : new String[] {
                 "tls-cert-file /not/there",
+                "tls-cert-file /not/there.crt",
                 "tls-cert-file " + other.certificate(),
                 "tls-key-file " + other.key(),
                 "tls-key-file " + other.certificate(),
@@ -143,7 +144,7 @@ class TlsTest {
                 assertEquals(before, operator.ask("CONFIG GET tls-*"));
                 assertEquals("+PONG", server.ping(server.client()));
             }
-            assertTrue(operator.ask("CONFIG SET tls-cert-file \"a\\x00b\"").endsWith("argument must be a path"));
+            assertTrue(operator.ask("CONFIG SET tls-cert-file \"a\\x00b.crt\"").endsWith("argument must be a path"));
             var both = "CONFIG SET tls-cert-file " + other.certificate() + " tls-key-file " + other.key();
             assertEquals("+OK", operator.ask(both));
             assertEquals("+PONG", server.ping(server.client()));

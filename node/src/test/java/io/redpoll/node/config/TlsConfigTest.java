@@ -1,0 +1,30 @@
+package io.redpoll.node.config;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class TlsConfigTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"", "key", "tls/server.PEM", "server.key.2", "/run/secrets/tls_key"})
+    void clientMayChooseAFileWithAUsualName(String path) throws Exception {
+        assertEquals(path, setKeyFile(path, "--tls-key-file", "former"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"node.state", "sm/snapshot.9_9", "/proc/self/fd/3", "a.key.d/../dump.rdb", "log/valkey"})
+    void onlyTheOperatorMayChooseOtherFiles(String path) throws Exception {
+        assertThrows(ConfigException.class, () -> setKeyFile(path));
+        assertEquals(path, setKeyFile(path, "--tls-key-file", path));
+        assertEquals(path, setKeyFile(path, "--enable-protected-configs", "yes"));
+    }
+
+    private static String setKeyFile(String path, String... arguments) throws Exception {
+        var config = Config.of(ConfigLines.of(List.of(arguments)), TlsConfig.ALL);
+        config.set(List.of(new Config.Assignment("tls-key-file", path)));
+        return config.text("tls-key-file");
+    }
+}
