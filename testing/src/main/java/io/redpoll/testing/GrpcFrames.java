@@ -8,6 +8,7 @@ import static io.redpoll.testing.Http2Frames.HEADERS;
 import static io.redpoll.testing.Http2Frames.PREFACE;
 import static io.redpoll.testing.Http2Frames.RST_STREAM;
 import static io.redpoll.testing.Http2Frames.SETTINGS;
+import static io.redpoll.testing.Http2Frames.WINDOW_UPDATE;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -62,6 +63,12 @@ public final class GrpcFrames {
         for (int i = 0; i < count; i++) {
             data(new byte[1]);
         }
+        return this;
+    }
+
+    /// Adds a frame that the server must answer with RST_STREAM (RFC 9113, section 6.9).
+    public GrpcFrames streamError() {
+        frame(WINDOW_UPDATE, 0, new byte[4]);
         return this;
     }
 

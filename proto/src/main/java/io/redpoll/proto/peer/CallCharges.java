@@ -3,6 +3,9 @@ package io.redpoll.proto.peer;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Stream;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,10 +28,26 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
         threadsMax = bytesMax / THREAD_BYTES;
     }
 
+    /// Also reports when Netty closes a stream. That can be long after the call, if the peer does not read.
+    static void followStreams(Http2Connection connection) {
+        var end = connection.newKey();
+        connection.addListener(new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamActive(Http2Stream stream) {
+                stream.setProperty(end, READING.get().endOfNewest());
+            }
+
+            @Override
+            public void onStreamClosed(Http2Stream stream) {
+                stream.<Runnable>getProperty(end).run();
+            }
+        });
+    }
+
     @Override
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
         var streams = READING.get();
-        var end = streams.endOfNewestCall();
+        var end = streams.endOfNewest();
         if (threadCount.get() > threadsMax) {
             streams.usage().evict();
         }

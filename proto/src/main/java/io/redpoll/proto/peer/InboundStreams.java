@@ -1,35 +1,26 @@
 package io.redpoll.proto.peer;
 
 import io.netty.buffer.ByteBuf;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Follows the HTTP/2 streams that a peer opens, and charges each until both sides have ended it. A stream that gRPC
-/// refuses for its headers never becomes a call, so it stays charged until the connection ends.
+/// Follows the HTTP/2 streams that a peer opens, and charges each until gRPC and Netty have ended it. A stream
+/// that gRPC refuses for its headers never becomes a call, so it stays charged until the connection ends.
 ///
 /// Netty's own limits do not suffice, because they apply only after the peer has acknowledged them. Runs on the
 /// connection's event loop.
 final class InboundStreams {
     // RFC 9113, sections 4.1 and 6.
     private static final int TYPE_AT = 3;
-    private static final int FLAGS_AT = 4;
     private static final int STREAM_AT = 5;
-    private static final int DATA = 0;
     private static final int HEADERS = 1;
-    private static final int RST_STREAM = 3;
     private static final int PUSH_PROMISE = 5;
     private static final int GOAWAY = 7;
-    private static final int END_STREAM = 1;
 
     /// gRPC keeps several copies of the text in a GOAWAY frame. Its own texts are a few words.
     private static final int GOAWAY_BYTES_MAX = 512;
 
     private final PeerMemory.Usage usage;
     private final boolean isPeerServer;
-
-    /// The streams that the peer has not ended, by ID, each with the task that ends one side.
-    private final Map<Integer, Runnable> open = new HashMap<>();
 
     private int lastId;
     private Runnable endLast = () -> {};
@@ -48,8 +39,8 @@ final class InboundStreams {
         return lastId;
     }
 
-    /// The task to run once, on any thread, when the call of the newest stream has ended.
-    Runnable endOfNewestCall() {
+    /// The task to run once when gRPC has ended the newest stream, and once when Netty has. Runs on any thread.
+    Runnable endOfNewest() {
         return endLast;
     }
 
@@ -60,7 +51,6 @@ final class InboundStreams {
         int at = frame.readerIndex();
         int type = frame.getByte(at + TYPE_AT);
         int id = frame.getInt(at + STREAM_AT) & Integer.MAX_VALUE;
-        boolean isLast = (type == DATA || type == HEADERS) && (frame.getByte(at + FLAGS_AT) & END_STREAM) != 0;
         if (type == GOAWAY && frame.getUnsignedMedium(at) > GOAWAY_BYTES_MAX) {
             return false;
         }
@@ -73,18 +63,13 @@ final class InboundStreams {
             }
             begin(id);
         }
-        var endSide = isLast || type == RST_STREAM ? open.remove(id) : null;
-        if (endSide != null) {
-            endSide.run();
-        }
         return true;
     }
 
     private void begin(int id) {
-        var openSides = new AtomicInteger(2);
+        var holders = new AtomicInteger(2);
         lastId = id;
-        endLast = () -> usage.charge(openSides.decrementAndGet() == 0 ? -PeerMemory.CALL_BYTES : 0, 0);
-        open.put(id, endLast);
+        endLast = () -> usage.charge(holders.decrementAndGet() == 0 ? -PeerMemory.CALL_BYTES : 0, 0);
         usage.charge(PeerMemory.CALL_BYTES, 0);
     }
 }

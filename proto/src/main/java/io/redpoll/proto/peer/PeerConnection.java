@@ -124,7 +124,9 @@ public final class PeerConnection {
         @Override
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
             if (!hasReplied) {
-                RequestCheck.install(PeerConnection.this, context.pipeline().get(Http2ConnectionHandler.class));
+                var grpc = context.pipeline().get(Http2ConnectionHandler.class);
+                RequestCheck.install(PeerConnection.this, grpc);
+                CallCharges.followStreams(grpc.connection());
                 hasReplied = true;
                 context.writeAndFlush(Unpooled.copiedBuffer("+OK\r\n", StandardCharsets.US_ASCII));
             }

@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -23,6 +25,7 @@ import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.GrpcFrames;
+import io.redpoll.testing.Http2Frames;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -121,6 +124,36 @@ class PeerMemoryTest {
             frames.call("no.Service/Method");
         }
         assertOnlySenderIsClosed(frames);
+    }
+
+    @Test
+    void streamsAreChargedUntilTheirResetIsWritten() throws IOException {
+        var frames = new GrpcFrames();
+        var channel = connect(frames);
+        channel.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void flush(ChannelHandlerContext context) {}
+        });
+        int start = frames.toBytes().length;
+        for (int i = 0; i < 120; i++) {
+            frames.call("redpoll.shard.Shard/Watch").streamError().endRequest();
+        }
+        var bytes = frames.toBytes();
+        send(Arrays.copyOfRange(bytes, start, bytes.length));
+
+        Await.until("the sender is closed", () -> !channel.isOpen());
+    }
+
+    @Test
+    void cancelledCallIsNoLongerCharged() throws IOException {
+        mayDeliver.complete(true);
+        connect(new GrpcFrames().call(DELIVER).message(new byte[0]));
+        Await.until("the call reads", () -> delivered.get() == 1);
+
+        send(Http2Frames.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]));
+
+        long withCall = usedBefore + PeerMemory.CONNECTION_BYTES + PeerMemory.CALL_BYTES;
+        Await.until("it is released", () -> HeapBudget.PEERS.usedBytes() < withCall);
     }
 
     @Test
