@@ -29,7 +29,6 @@ import io.redpoll.node.command.NamePattern;
 import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -132,6 +131,17 @@ public final class FunctionCommands implements Family {
     }
 
     private void run(Call call, boolean mustRead) {
+        while (true) {
+            try {
+                findAndRun(call, mustRead);
+                return;
+            } catch (LibraryRemovedException _) {
+                // The next attempt finds the new library, or fails.
+            }
+        }
+    }
+
+    private void findAndRun(Call call, boolean mustRead) {
         var name = call.at(1).toString();
         var library = functions.withFunction(name);
         var function = functionOf(library, name);
@@ -161,8 +171,9 @@ public final class FunctionCommands implements Family {
             @Override
             public @Nullable Object[] run(LuaRun run) {
                 awaitTurn(library, call, run);
-                // The previous call may have got the library unloaded, and this one must not keep its variables alive.
-                requireLoaded(Objects.requireNonNullElse(functions.withFunction(name), library));
+                if (!functions.contains(library)) {
+                    throw new LibraryRemovedException();
+                }
                 library.memory().countIn(run);
                 var keyTable = LuaTable.of(run, ScriptArguments.strings(call, 3, 3 + keys));
                 var arguments = LuaTable.of(run, ScriptArguments.strings(call, 3 + keys, call.count()));
@@ -247,11 +258,11 @@ public final class FunctionCommands implements Family {
         return call.isFromServer() ? ACCEPTED_TEXT_BYTES_MAX : ScriptCache.TEXT_BYTES_MAX;
     }
 
-    private static long heapBytesMax(Call call) {
+    private long heapBytesMax(Call call) {
         if (call.data().isLoading()) {
             return Functions.STORED_HEAP_BYTES_MAX;
         }
-        return call.mustRun() ? Functions.ACCEPTED_HEAP_BYTES_MAX : Functions.HEAP_BYTES_MAX;
+        return call.mustRun() ? Functions.ACCEPTED_HEAP_BYTES_MAX : functions.heapBytesMax();
     }
 
     private void requireAcceptable(Call call, List<FunctionLibrary> libraries, boolean replacesAll) {

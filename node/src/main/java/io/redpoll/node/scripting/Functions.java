@@ -1,6 +1,7 @@
 package io.redpoll.node.scripting;
 
 import com.google.common.base.Ascii;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /// The libraries that were loaded, and their functions by name. Read by any thread; changed by a thread that holds
@@ -37,7 +39,22 @@ public final class Functions {
     private static final int UNCOUNTED_BYTES_MAX = 1 << 20;
 
     private final HeapAccount heap = HeapBudget.FUNCTIONS.open();
+    /// The heap memory of the libraries that were removed during a call, by their locks.
+    @GuardedBy("this")
+    private final Map<ReentrantLock, Long> removedBytes = new HashMap<>();
+
     private volatile Loaded loaded = new Loaded(Map.of(), Map.of());
+
+    /// [#HEAP_BYTES_MAX], less the memory of removed libraries that calls on other threads still use.
+    synchronized long heapBytesMax() {
+        forgetEndedCalls();
+        return HEAP_BYTES_MAX
+                - removedBytes.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    private synchronized void forgetEndedCalls() {
+        removedBytes.keySet().removeIf(turn -> !turn.isLocked() || turn.isHeldByCurrentThread());
+    }
 
     /// The heap memory of all libraries after some have been added.
     ///
@@ -92,7 +109,8 @@ public final class Functions {
     /// have grown most are unloaded.
     synchronized void enforceLimit() {
         updateAccount();
-        while (heapBytes(libraries()) > HEAP_BYTES_MAX && grownBytesOfAll() > GROWTH_BYTES_MIN) {
+        long bytesMax = heapBytesMax();
+        while (heapBytes(libraries()) > bytesMax && grownBytesOfAll() > GROWTH_BYTES_MIN) {
             var largest = Collections.max(libraries(), Comparator.comparingLong(Functions::grownBytes));
             change(List.of(largest.unloaded()), List.of(), true);
         }
@@ -138,10 +156,17 @@ public final class Functions {
         return isThere;
     }
 
-    private void change(List<FunctionLibrary> added, Collection<String> removed, boolean mayReplace) {
+    private synchronized void change(List<FunctionLibrary> added, Collection<String> removed, boolean mayReplace) {
         var libraries = new LinkedHashMap<>(loaded.libraries);
         libraries.keySet().removeAll(List.copyOf(removed));
+        var before = libraries();
         loaded = combine(libraries, added, mayReplace);
+        for (var library : before) {
+            if (library.turn().isLocked() && !contains(library)) {
+                removedBytes.merge(library.turn(), heapBytes(library), Math::max);
+            }
+        }
+        forgetEndedCalls();
         updateAccount();
     }
 
@@ -178,6 +203,12 @@ public final class Functions {
 
     Collection<FunctionLibrary> libraries() {
         return loaded.libraries.values();
+    }
+
+    /// Whether the library has not been deleted, replaced or unloaded.
+    boolean contains(FunctionLibrary library) {
+        var present = loaded.libraries.get(library.name());
+        return present != null && present.memory() == library.memory();
     }
 
     /// The library that contains a function, by the function's name in any case; null if there is none.

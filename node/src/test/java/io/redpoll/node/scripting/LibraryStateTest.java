@@ -19,6 +19,10 @@ import org.junit.jupiter.api.Test;
 class LibraryStateTest {
     private static final int CLIENTS = 4;
 
+    /// With an argument, announces its start, and runs until a client subscribes to a pattern.
+    private static final String SLOW_IF_ASKED = "if args[1] then redis.call('publish', 'begun', '')"
+            + " while redis.call('pubsub', 'numpat') == 0 do end end ";
+
     private Node node;
     private RespClient client;
 
@@ -193,5 +197,53 @@ class LibraryStateTest {
         load(variables.replace('\n', ' '), "local n = 0 for _ in pairs(lengths) do n = n + 1 end return n");
 
         assertEquals(":1", client.ask("FCALL f 0"));
+    }
+
+    @Test
+    void callThatWaitsForAReplacedLibraryRunsTheNewOne() throws Exception {
+        var body = SLOW_IF_ASKED + "return '%s'";
+        load("", body.formatted("old"));
+        try (var slow = new RespClient(node.port());
+                var waiting = new RespClient(node.port())) {
+            beginSlowCall(slow);
+            waiting.send("FCALL f 0");
+            assertTrue(waiting.isSilent(100));
+
+            load("", body.formatted("new"));
+            client.ask("PSUBSCRIBE end");
+
+            assertEquals("$old", slow.read());
+            assertEquals("$new", waiting.read());
+        }
+    }
+
+    @Test
+    void replacedLibraryCountsUntilItsCallEnds() throws Exception {
+        var body =
+                "text = text or ('x'):rep(%d) %s return 1".formatted(Functions.HEAP_BYTES_MAX / 3 * 2, SLOW_IF_ASKED);
+        load("local text", body);
+        try (var slow = new RespClient(node.port())) {
+            beginSlowCall(slow);
+
+            load("local text", body);
+            client.ask("FCALL f 0");
+            assertEquals("-ERR library lib uses too much memory: load it again", client.ask("FCALL f 0"));
+
+            client.ask("FUNCTION KILL");
+            slow.read();
+            load("local text", body);
+            client.ask("FCALL f 0");
+            assertEquals(":1", client.ask("FCALL f 0"));
+        }
+    }
+
+    /// Only the first call of a function locks all slots.
+    private void beginSlowCall(RespClient slow) throws IOException {
+        slow.ask("FCALL f 0");
+        try (var listener = new RespClient(node.port())) {
+            listener.ask("SUBSCRIBE begun");
+            slow.send("FCALL f 0 slow");
+            listener.read();
+        }
     }
 }
