@@ -138,7 +138,7 @@ final class BlockedClientWaker {
         pointAt(queue);
         for (var entry = waits.first(queue); entry != null; entry = waits.after(entry)) {
             if (entry.wait.awaited().type() == Type.STREAM && streamReplyNs > STREAM_REPLY_NS_MAX) {
-                retrySoon(entry.wait, queue);
+                waits.retrySoon(queue);
                 return;
             }
             if (++triedCount > ON_LOOP_CLIENTS_MIN
@@ -152,10 +152,6 @@ final class BlockedClientWaker {
                 return;
             }
         }
-    }
-
-    private void retrySoon(KeyWait wait, KeyWaits.Queue queue) {
-        var _ = wait.session().connection().schedule(() -> waits.retry(queue), 1);
     }
 
     private void resume() {
@@ -267,7 +263,7 @@ final class BlockedClientWaker {
         if (!held.tryLockAddedUnlessSlow()) {
             longCommands.whenOneEnds(waits.postpone(queue));
             if (!held.isAwaitingSlowCommand()) {
-                retrySoon(wait, queue);
+                waits.retrySoon(queue);
             }
             return false;
         }

@@ -47,7 +47,6 @@ final class KeyWait implements Waiting {
     private final Session session;
     private final Command command;
     private final AwaitedKeys awaited;
-    private final long heapBytes;
     private final int db;
     private final int protocol;
     private final int slot;
@@ -58,6 +57,7 @@ final class KeyWait implements Waiting {
     private volatile boolean isRedirectPending;
 
     // Guarded by this object's monitor.
+    private long heapBytes;
     private @Nullable Thread claimant;
     private long claimedAtNs;
     private @Nullable Runnable pendingEnd;
@@ -396,6 +396,7 @@ final class KeyWait implements Waiting {
 
     private void goOn() {
         home.unblocked(command);
+        releaseHeap();
         cancelTimeout();
         session.wake();
     }
@@ -410,6 +411,7 @@ final class KeyWait implements Waiting {
         if (request != null) {
             over();
         }
+        releaseHeap();
         cancelTimeout();
     }
 
@@ -421,7 +423,12 @@ final class KeyWait implements Waiting {
             bytes.release();
         }
         waits.leave(this);
+    }
+
+    /// Not part of [#over()]: the task that ends the wait keeps it in the heap, and the event loop may be busy.
+    private synchronized void releaseHeap() {
         session.hold(-heapBytes);
+        heapBytes = 0;
     }
 
     private void cancelTimeout() {

@@ -6,10 +6,12 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
@@ -59,7 +61,6 @@ final class KeyWaits {
         private @Nullable Entry previous;
         private @Nullable Entry next;
         private boolean left;
-        private volatile boolean isRetryPending;
 
         private Entry(KeyWait wait, Queue queue) {
             this.wait = wait;
@@ -74,6 +75,9 @@ final class KeyWaits {
     private final Map<NamedKey, Queue> queueOfKey = new LinkedHashMap<>();
 
     private final Set<KeyWait> waits = new LinkedHashSet<>();
+    /// The queues that are to be retried, by their first client.
+    private final Map<KeyWait, SequencedSet<Queue>> retriesOfWait = new HashMap<>();
+
     private final Runnable retryPostponed = this::retryPostponed;
     private final AtomicIntegerArray entriesOfSlot = new AtomicIntegerArray(HashSlot.COUNT);
     private volatile boolean any;
@@ -128,7 +132,7 @@ final class KeyWaits {
         any = true;
     }
 
-    /// Removes the client from all queues.
+    /// Removes the client from all queues. The next clients inherit its pending retries.
     synchronized void leave(KeyWait wait) {
         for (var entry : wait.entries()) {
             leave(entry);
@@ -136,6 +140,10 @@ final class KeyWaits {
         wait.entries().clear();
         waits.remove(wait);
         any = !waits.isEmpty();
+        var retries = retriesOfWait.isEmpty() ? null : retriesOfWait.remove(wait);
+        if (retries != null) {
+            retries.forEach(this::retry);
+        }
     }
 
     private void leave(Entry entry) {
@@ -212,16 +220,53 @@ final class KeyWaits {
         queues(db).forEach(queue -> retry(queue));
     }
 
-    /// Like [#retry(int, Slice)]. Does nothing if an attempt is pending, so that tasks cannot pile up.
+    /// Like [#retry(int, Slice)].
     void retry(Queue queue) {
-        var entry = first(queue);
-        if (entry != null && !entry.isRetryPending) {
-            entry.isRetryPending = true;
-            entry.wait.session().connection().execute(() -> {
-                entry.isRetryPending = false;
-                entry.wait.retry(queue);
-            });
+        var wait = addRetry(queue);
+        if (wait != null) {
+            wait.session().connection().execute(() -> retryNext(wait));
         }
+    }
+
+    /// Like [#retry(Queue)], after the event loop has served its other clients.
+    void retrySoon(Queue queue) {
+        var wait = addRetry(queue);
+        if (wait != null) {
+            var _ = wait.session().connection().schedule(() -> retryNext(wait), 1);
+        }
+    }
+
+    /// Each wait has at most one task, so that tasks cannot pile up.
+    ///
+    /// @return the wait that needs a task now; null if none does
+    private synchronized @Nullable KeyWait addRetry(Queue queue) {
+        var entry = queue.first;
+        if (entry == null) {
+            return null;
+        }
+        var queues = retriesOfWait.computeIfAbsent(entry.wait, _ -> new LinkedHashSet<>());
+        return queues.add(queue) && queues.size() == 1 ? entry.wait : null;
+    }
+
+    private void retryNext(KeyWait wait) {
+        var queue = pollRetry(wait);
+        if (queue != null) {
+            wait.retry(queue);
+        }
+    }
+
+    /// Leaves the other queues of the wait to the next turns of its event loop.
+    private synchronized @Nullable Queue pollRetry(KeyWait wait) {
+        var queues = retriesOfWait.get(wait);
+        if (queues == null) {
+            return null;
+        }
+        if (queues.size() == 1) {
+            retriesOfWait.remove(wait);
+        } else {
+            var _ = wait.session().connection().schedule(() -> retryNext(wait), 0);
+        }
+        return queues.removeFirst();
     }
 
     /// Marks a queue for a later retry, and returns the task for that. The task is the same for all queues, so it keeps

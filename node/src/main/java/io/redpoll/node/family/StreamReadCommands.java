@@ -303,6 +303,8 @@ public final class StreamReadCommands implements Family {
                 if ((only != null && !key.sameAs(only)) || !stream.open(key)) {
                     continue;
                 }
+                steps += lookupSteps(call, after[i]);
+                call.expect(steps);
                 long entrySteps = StreamDelivery.STEPS_TO_DELIVER + stream.replySteps();
                 if (wanted <= Call.STEPS_ON_LOOP_MAX / entrySteps / streams && !isClaim()) {
                     continue;
@@ -340,6 +342,7 @@ public final class StreamReadCommands implements Family {
             }
             int mark = call.reply().size();
             int found = 0;
+            long steps = 0;
             var last = StreamId.MAX; // looked up once, if a search finds nothing
             for (int i = 0; i < streams; i++) {
                 var id = after[i];
@@ -350,6 +353,10 @@ public final class StreamReadCommands implements Family {
                     found++;
                 } else if (!isGroup && call.streams().open(key)) {
                     last = call.streams().lastEntry();
+                }
+                if (!isGroup) {
+                    steps += lookupSteps(call, id);
+                    call.expect(steps);
                 }
             }
             if (found > 0) {

@@ -29,6 +29,10 @@ final class ManualLoop {
         return tasks.size();
     }
 
+    int scheduledTasks() {
+        return scheduled.size();
+    }
+
     /// Runs the tasks that are due, including tasks that they add.
     void turn() {
         for (var task = tasks.poll(); task != null; task = tasks.poll()) {

@@ -225,6 +225,47 @@ class UnderestimatedWorkTest {
         assertTrue(client.hasHandedOff());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"XREAD BLOCK 0", "XREADGROUP GROUP g c COUNT 1 BLOCK 0"})
+    void lookupsOfABlockedReaderBehindAWideEntryCount(String command) {
+        apply("XADD s 1-1" + " a b".repeat(5_000), "XGROUP CREATE s g 1-1");
+        var reader = loop.client(dispatch);
+        reader.ask(command + " STREAMS" + " s".repeat(500) + (command.contains("GROUP") ? " >" : " 1-1").repeat(500));
+        var writer = loop.client(dispatch);
+        writer.allowHandoff();
+
+        List.of("MULTI", "XADD s 2-1 a b", "EXEC").forEach(writer::ask);
+
+        assertTrue(writer.hasHandedOff());
+        assertTrue(reader.awaitReply().contains("2-1"));
+    }
+
+    @Test
+    void blockedClientHasOneTaskForAllRetries() {
+        loop.client(dispatch).ask("BLPOP a b c 0");
+        var waits = dispatch.keyWaits();
+
+        for (int i = 0; i < 3; i++) {
+            waits.queues(0).forEach(waits::retrySoon);
+            waits.retryAll(0);
+        }
+
+        assertEquals(1, loop.pendingTasks() + loop.scheduledTasks());
+    }
+
+    @Test
+    void nextClientInheritsTheRetryOfOneThatWasServed() {
+        var first = loop.client(dispatch);
+        var second = loop.client(dispatch);
+        first.ask("XREAD BLOCK 0 STREAMS a b 0 0");
+        second.ask("XREAD BLOCK 0 STREAMS b 0");
+
+        apply("XADD a 1-1 f v", "XADD b 2-1 f v");
+
+        assertTrue(first.awaitReply().contains("1-1"));
+        assertTrue(second.awaitReply().contains("2-1"));
+    }
+
     @Test
     void claimOfDeletedEntriesBehindAWideEntryMovesToAWorker() {
         apply("XADD s 1-1" + " a b".repeat(5_000));
