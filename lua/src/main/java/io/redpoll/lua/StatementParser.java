@@ -311,38 +311,43 @@ final class StatementParser {
         if (e.kind == Kind.CALL) {
             function.code.set(e.info, Op.withC(function.code.at(e.info), 1));
         } else {
-            assignment(new Target(null, e), 1);
+            assignment(e);
         }
     }
 
-    private void assignment(Target target, int count) throws LuaSyntaxError {
-        var variable = target.variable;
-        if (variable.kind.compareTo(Kind.LOCAL) < 0 || variable.kind.compareTo(Kind.INDEXED) > 0) {
-            throw lexer.error("syntax error");
-        }
-        var e = new Expression();
-        if (tokens.testNext(',')) {
+    private void assignment(Expression first) throws LuaSyntaxError {
+        var last = target(null, first);
+        int count = 1;
+        while (tokens.testNext(',')) {
             var next = new Expression();
             expressions.primaryExpression(next);
             if (next.kind == Kind.LOCAL) {
-                avoidConflict(target, next);
+                avoidConflict(last, next);
             }
-            function.checkLimit(count, tokens.levelsLeft(), "variables in assignment");
-            assignment(new Target(target, next), count + 1);
-        } else {
-            tokens.checkNext('=');
-            int values = expressions.expressions(e);
-            if (values == count) {
-                function.setOneResult(e);
-                function.store(variable, e);
-                return;
-            }
-            adjust(count, values, e);
-            if (values > count) {
-                function.freeRegister -= values - count;
-            }
+            function.checkLimit(count++, tokens.levelsLeft(), "variables in assignment");
+            last = target(last, next);
         }
-        function.store(variable, e.set(Kind.FIXED, function.freeRegister - 1));
+        tokens.checkNext('=');
+        var e = new Expression();
+        int values = expressions.expressions(e);
+        if (values == count) {
+            function.setOneResult(e);
+            function.store(last.variable, e);
+            last = last.before;
+        } else {
+            adjust(count, values, e);
+            function.freeRegister -= Math.max(0, values - count);
+        }
+        for (; last != null; last = last.before) {
+            function.store(last.variable, new Expression().set(Kind.FIXED, function.freeRegister - 1));
+        }
+    }
+
+    private Target target(@Nullable Target before, Expression variable) throws LuaSyntaxError {
+        if (variable.kind.compareTo(Kind.LOCAL) < 0 || variable.kind.compareTo(Kind.INDEXED) > 0) {
+            throw lexer.error("syntax error");
+        }
+        return new Target(before, variable);
     }
 
     /// Handles a multiple assignment such as `t[i], i = 1, 2`, which assigns to a local variable that an earlier target
