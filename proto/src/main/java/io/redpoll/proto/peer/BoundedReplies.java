@@ -63,9 +63,11 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
 
     private static final class Receiver<R> extends ClientCall.Listener<InputStream> {
         private final MethodDescriptor<?, R> method;
-        private final ClientCall.Listener<R> caller;
         private final BooleanSupplier isState;
         private long chargedBytes;
+
+        /// Dropped at the end of the call, because Netty keeps the stream until the server has read its end.
+        private ClientCall.Listener<R> caller;
 
         Receiver(MethodDescriptor<?, R> method, ClientCall.Listener<R> caller, BooleanSupplier isState) {
             this.method = method;
@@ -120,7 +122,9 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
         @Override
         public void onClose(Status status, Metadata trailers) {
             release();
-            caller.onClose(status, trailers);
+            var former = caller;
+            caller = new ClientCall.Listener<>() {};
+            former.onClose(status, trailers);
         }
     }
 }

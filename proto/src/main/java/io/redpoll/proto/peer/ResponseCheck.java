@@ -104,8 +104,22 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     }
 
     private void closeIfDrained() {
-        if ((connection.goAwayReceived() || connection.goAwaySent()) && connection.numActiveStreams() == 0) {
-            beforeGrpc.close();
+        if (connection.goAwayReceived() || connection.goAwaySent()) {
+            // In a task, because Netty may be visiting the streams itself.
+            beforeGrpc.executor().execute(() -> {
+                if (!hasCalls()) {
+                    beforeGrpc.close();
+                }
+            });
+        }
+    }
+
+    /// The stream of a cancelled call stays active until its reset is written, which the server can prevent.
+    private boolean hasCalls() {
+        try {
+            return connection.forEachActiveStream(Http2Stream::isResetSent) != null;
+        } catch (Http2Exception e) {
+            throw new IllegalStateException("the visitor throws nothing", e);
         }
     }
 

@@ -75,15 +75,16 @@ class ResponseCheckTest {
         assertEquals(Status.Code.NOT_FOUND, failure.getStatus().getCode());
     }
 
-    @Test
-    void channelEndsAlthoughItsServerDoesNotRead() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void channelEndsAlthoughItsServerDoesNotRead(boolean isGraceful) throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var channel = PeerChannels.anonymous()
                     .unbounded()
                     .to("127.0.0.1", listener.getLocalPort())
                     .build();
             var large = Proposal.newBuilder().setUsers(ChangeUsers.newBuilder().addUsers("x".repeat(20 << 20)));
-            ControlGrpc.newFutureStub(channel).propose(large.build());
+            var call = ControlGrpc.newFutureStub(channel).propose(large.build());
             try (var socket = listener.accept()) {
                 awaitCall(socket);
                 var increment = ByteBuffer.allocate(4).putInt(1 << 30).array();
@@ -91,7 +92,13 @@ class ResponseCheckTest {
                 socket.getOutputStream().write(frame(WINDOW_UPDATE, 0, STREAM, increment));
                 socket.getInputStream().skipNBytes(1 << 20);
 
-                assertTrue(channel.shutdownNow().awaitTermination(10, TimeUnit.SECONDS));
+                if (isGraceful) {
+                    call.cancel(true);
+                    channel.shutdown();
+                } else {
+                    channel.shutdownNow();
+                }
+                assertTrue(channel.awaitTermination(10, TimeUnit.SECONDS));
             }
         }
     }
