@@ -55,6 +55,10 @@ final class InboundFrames extends ChannelDuplexHandler {
     private int callsSinceYield;
     private boolean isEncrypted;
     private int encryptedWrites;
+
+    /// The peak since the last charge.
+    private int encryptedWritesMax;
+
     private final ChannelFutureListener onWritten = _ -> encryptedWrites--;
     private long queuedHeapBytes;
     private long queuedNativeBytes;
@@ -200,7 +204,8 @@ final class InboundFrames extends ChannelDuplexHandler {
         context.fireChannelReadComplete();
         var unsent = context.channel().unsafe().outboundBuffer();
         if (unsent != null) { // null if the channel is closed
-            long heapBytes = (long) Math.max(unsent.size(), encryptedWrites) * BUFFER_OVERHEAD_BYTES;
+            long heapBytes = (long) Math.max(unsent.size(), encryptedWritesMax) * BUFFER_OVERHEAD_BYTES;
+            encryptedWritesMax = encryptedWrites;
             long nativeBytes = unsent.totalPendingWriteBytes() + unread.capacity();
             usage.charge(heapBytes - queuedHeapBytes, nativeBytes - queuedNativeBytes);
             queuedHeapBytes = heapBytes;
@@ -212,7 +217,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         if (isEncrypted && !promise.isVoid()) {
-            encryptedWrites++;
+            encryptedWritesMax = Math.max(encryptedWritesMax, ++encryptedWrites);
             promise.addListener(onWritten);
         }
         context.write(message, promise);

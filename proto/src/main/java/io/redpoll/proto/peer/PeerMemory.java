@@ -24,7 +24,13 @@ final class PeerMemory {
     /// The heap of a call with a small message.
     static final int CALL_BYTES = 4 << 10;
 
-    private static final int ORDINARY_BYTES_MAX = CONNECTION_BYTES + 8 * CALL_BYTES;
+    /// The heap of the peer's table for header compression, if it is full.
+    static final int HEADER_TABLE_BYTES = 14 << 10;
+
+    private static final int ORDINARY_BYTES_MAX = CONNECTION_BYTES + HEADER_TABLE_BYTES + 8 * CALL_BYTES;
+
+    /// Netty's queues and tables never shrink. So one in this many bytes of a connection's peak stays charged.
+    private static final int PEAK_DIVISOR = 16;
 
     /// The native memory that needs no room under the ceiling.
     private static final int NATIVE_BYTES_MIN = 4 << 20;
@@ -110,6 +116,10 @@ final class PeerMemory {
         @GuardedBy("this")
         private long ownNativeBytes;
 
+        /// The part of [#ownHeapBytes] that stays charged for the peak.
+        @GuardedBy("this")
+        private long keptHeapBytes;
+
         private Usage(boolean isTrusted, Runnable disconnect) {
             this.isTrusted = isTrusted;
             this.disconnect = disconnect;
@@ -125,9 +135,12 @@ final class PeerMemory {
 
         private synchronized void add(long moreHeapBytes, long moreNativeBytes) {
             if (!isClosed) {
-                ownHeapBytes += moreHeapBytes;
+                long excessBytes = ownHeapBytes + moreHeapBytes - keptHeapBytes - ORDINARY_BYTES_MAX;
+                long moreKeptBytes = Math.max(0, excessBytes / PEAK_DIVISOR - keptHeapBytes);
+                keptHeapBytes += moreKeptBytes;
+                ownHeapBytes += moreHeapBytes + moreKeptBytes;
                 ownNativeBytes += moreNativeBytes;
-                heap.charge(moreHeapBytes);
+                heap.charge(moreHeapBytes + moreKeptBytes);
                 nativeBytes.addAndGet(moreNativeBytes);
             }
         }

@@ -21,7 +21,11 @@ final class RequestCheck extends Http2FrameListenerDecorator {
     /// gRPC's clients send nine.
     private static final int HEADERS_MAX = 16;
 
+    /// The heap of a header in the table for compression.
+    private static final int HEADER_BYTES = 128;
+
     private final PeerConnection connection;
+    private int tableBytes;
 
     private RequestCheck(PeerConnection connection, Http2ConnectionHandler grpc) {
         super(grpc.decoder().frameListener());
@@ -51,6 +55,9 @@ final class RequestCheck extends Http2FrameListenerDecorator {
             throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, reason);
         }
         super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
+        int moreBytes = Math.min(headers.size() * HEADER_BYTES, PeerMemory.HEADER_TABLE_BYTES - tableBytes);
+        tableBytes += moreBytes;
+        connection.usage().charge(moreBytes, 0);
     }
 
     private static boolean isCall(Http2Headers headers) {

@@ -17,6 +17,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
+import io.redpoll.proto.process.HeapBudget;
 import java.security.NoSuchAlgorithmException;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,19 @@ class InboundFramesTest {
         assertTrue(usage.isClosed());
         channel.pipeline().remove(SslHandler.class);
         channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void queuesStayChargedAfterTheyHaveGrown() {
+        long before = HeapBudget.PEERS.usedBytes();
+        var usage = new PeerMemory(4 << 20).open(true, () -> {});
+
+        usage.charge(9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
+        usage.charge(-9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
+
+        assertTrue(HeapBudget.PEERS.usedBytes() - before > 9_000 * 3 * Integer.BYTES);
+        usage.close();
+        assertTrue(HeapBudget.PEERS.usedBytes() <= before);
     }
 
     private final class TaskForEachFrame extends SimpleChannelInboundHandler<ByteBuf> {
