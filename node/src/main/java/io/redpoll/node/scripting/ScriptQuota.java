@@ -17,12 +17,20 @@ import io.redpoll.proto.process.MemoryCeiling;
 final class ScriptQuota implements MemoryQuota {
     private static final int FREE_BYTES = 256 << 10;
 
+    /// The pause after a refusal, as a multiple of the time that the check took.
+    private static final int PAUSE_FACTOR = 8;
+
     static {
         var ceiling = MemoryCeiling.PROCESS;
         LuaCode.compileHotFunctionsWhile(() -> ceiling.hasRoom(ceiling.bytes() / 16));
     }
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();
+
+    /// When the heap last had no room for this run, and for how long the refusal is repeated; 0 for not at all.
+    private long refusedAtNs;
+
+    private long pauseNs;
 
     /// Copies the text of a script or library to the heap. Its body is copied once more before it is charged.
     ///
@@ -79,6 +87,7 @@ final class ScriptQuota implements MemoryQuota {
     }
 
     void end() {
+        pauseNs = 0;
         if (account.usedBytes() > 0) {
             account.release(account.usedBytes());
         }
@@ -90,11 +99,25 @@ final class ScriptQuota implements MemoryQuota {
         if (!account.tryCharge(growth)) {
             return false;
         }
-        boolean fits = MeasuredHeap.hasRoomForClient(newBytes);
+        boolean fits = hasRoomInHeap(newBytes);
         if (!fits) {
             account.release(growth);
         }
         return fits;
+    }
+
+    /// Each refusal costs a garbage collection, and a script that catches the error can ask again at once.
+    private boolean hasRoomInHeap(long newBytes) {
+        long beganNs = System.nanoTime();
+        if (pauseNs > 0 && beganNs - refusedAtNs < pauseNs) {
+            return false;
+        }
+        if (MeasuredHeap.hasRoomForClient(newBytes)) {
+            return true;
+        }
+        refusedAtNs = System.nanoTime();
+        pauseNs = PAUSE_FACTOR * (refusedAtNs - beganNs);
+        return false;
     }
 
     @Override
