@@ -826,6 +826,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void close() {
+        if (isCloseRequested && !channel.eventLoop().inEventLoop()) {
+            return; // each call would queue a task
+        }
         isCloseRequested = true;
         SocketBuffers.close(channel);
         if (channel.eventLoop().inEventLoop() && !running) {

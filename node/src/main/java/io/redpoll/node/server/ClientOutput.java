@@ -38,6 +38,8 @@ final class ClientOutput {
     private long bytesSent;
     private long seenBytes;
 
+    private volatile boolean hasRefusedReply;
+
     ClientOutput(
             Channel channel,
             Session session,
@@ -158,7 +160,8 @@ final class ClientOutput {
         if (!isTooMuch && sessions.budget().takesReply(session, bytes)) {
             return true;
         }
-        if (channel.isOpen()) { // the command may continue, and check again
+        if (channel.isOpen() && !hasRefusedReply) { // the command may continue, and check again
+            hasRefusedReply = true;
             closeForOutput(unreadBytes);
         }
         return false;

@@ -122,6 +122,20 @@ class LongScriptTest {
     }
 
     @Test
+    void clientIsClosedOnceHoweverManyRepliesOfItsScriptAreRefused() throws Exception {
+        try (var script = new RespClient(node.port());
+                var other = new RespClient(node.port())) {
+            other.ask("SETRANGE large 4000000 x");
+            other.ask("CONFIG SET client-output-buffer-limit \"normal 1mb 0 0\"");
+
+            script.send("EVAL \"for i = 1, 1000 do redis.pcall('get', 'large') end redis.call('set', 'ended', 1)\" 0");
+
+            Await.until("it has ended", () -> other.ask("EXISTS ended").equals(":1"));
+            assertTrue(other.ask("INFO stats").contains("client_output_buffer_limit_disconnections:1\\r"));
+        }
+    }
+
+    @Test
     void whatHasWrittenIsNotKilled() throws Exception {
         var text = "EVAL \"redis.call('set', KEYS[1], 1); redis.call('publish', 'news', 'written'); "
                 + "while redis.call('incr', KEYS[1]) < 3000000 do end\" 1 k";
