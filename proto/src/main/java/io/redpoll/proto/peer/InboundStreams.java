@@ -13,15 +13,20 @@ final class InboundStreams {
     private static final int TYPE_AT = 3;
     private static final int STREAM_AT = 5;
     private static final int HEADERS = 1;
+    private static final int SETTINGS = 4;
     private static final int PUSH_PROMISE = 5;
     private static final int GOAWAY = 7;
 
     /// gRPC keeps several copies of the text in a GOAWAY frame. Its own texts are a few words.
     private static final int GOAWAY_BYTES_MAX = 512;
 
+    /// Netty keeps each change of the header table's size. gRPC sends further settings only to enlarge its window.
+    private static final int SETTINGS_FRAMES_MAX = 256;
+
     private final PeerMemory.Usage usage;
     private final boolean isPeerServer;
 
+    private int settingsFrames;
     private int lastId;
     private Runnable endLast = () -> {};
 
@@ -53,6 +58,9 @@ final class InboundStreams {
         int id = frame.getInt(at + STREAM_AT) & Integer.MAX_VALUE;
         if (type == GOAWAY && frame.getUnsignedMedium(at) > GOAWAY_BYTES_MAX) {
             return false;
+        }
+        if (type == SETTINGS) {
+            return ++settingsFrames <= SETTINGS_FRAMES_MAX;
         }
         if (isPeerServer) {
             return type == HEADERS ? id % 2 == 1 : type != PUSH_PROMISE;

@@ -1,12 +1,16 @@
 package io.redpoll.proto.peer;
 
+import static io.redpoll.testing.Http2Frames.SETTINGS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class InboundStreamsTest {
     private static final int HEADERS = 1;
@@ -46,5 +50,14 @@ class InboundStreamsTest {
         assertTrue(ofServer.tryNote(frame(HEADERS, 1)));
         assertFalse(ofServer.tryNote(frame(HEADERS, 2)));
         assertFalse(ofServer.tryNote(frame(PUSH_PROMISE, 1)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void peerMayNotSendSettingsForEver(boolean isServer) {
+        var streams = new InboundStreams(usage, isServer);
+
+        assertTrue(IntStream.range(0, 100).allMatch(_ -> streams.tryNote(frame(SETTINGS, 0))));
+        assertFalse(IntStream.range(0, 1000).allMatch(_ -> streams.tryNote(frame(SETTINGS, 0))));
     }
 }
