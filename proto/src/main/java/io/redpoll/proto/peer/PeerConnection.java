@@ -7,9 +7,11 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.SingleThreadEventLoop;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
 import io.redpoll.proto.net.RefusalLog;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -24,7 +26,7 @@ public final class PeerConnection {
 
     /// How many bytes a peer that is not trusted may send over one connection. This limit bounds the memory that
     /// gRPC holds for it: messages, the buffers of their fragments, and replies to control frames. After half of
-    /// these bytes, gRPC tells the peer to use a new connection for its next calls.
+    /// these bytes, the peer is told to use a new connection for its next calls.
     private static final int UNTRUSTED_BYTES_MAX = 64 << 10;
 
     private final Channel channel;
@@ -106,11 +108,40 @@ public final class PeerConnection {
         }
     }
 
-    /// Closes the socket at once. Closing the channel would let gRPC wait for the calls.
+    /// Closes the socket at once.
     void close() {
         var beforeGrpc = channel.pipeline().context(BeforeGrpc.class);
         if (beforeGrpc != null) { // null if the channel is closed
             beforeGrpc.close();
+        }
+    }
+
+    private void sendGoAway() {
+        var context = channel.pipeline().context(Http2ConnectionHandler.class);
+        if (context != null
+                && context.handler() instanceof Http2ConnectionHandler grpc
+                && !grpc.connection().goAwaySent()) {
+            grpc.goAway(
+                    context,
+                    Integer.MAX_VALUE,
+                    Http2Error.NO_ERROR.code(),
+                    Unpooled.EMPTY_BUFFER,
+                    context.newPromise());
+            context.flush();
+        }
+    }
+
+    /// Skips gRPC's graceful shutdown, whose timer keeps a closed connection in the heap for 10 s.
+    private static final class BehindGrpc extends ChannelOutboundHandlerAdapter {
+        private final ChannelHandlerContext beforeGrpc;
+
+        BehindGrpc(ChannelHandlerContext beforeGrpc) {
+            this.beforeGrpc = beforeGrpc;
+        }
+
+        @Override
+        public void close(ChannelHandlerContext context, ChannelPromise promise) {
+            beforeGrpc.close(promise);
         }
     }
 
@@ -127,6 +158,7 @@ public final class PeerConnection {
                 var grpc = context.pipeline().get(Http2ConnectionHandler.class);
                 RequestCheck.install(PeerConnection.this, grpc);
                 CallCharges.followStreams(grpc.connection());
+                context.pipeline().addLast(new BehindGrpc(context));
                 hasReplied = true;
                 context.writeAndFlush(Unpooled.copiedBuffer("+OK\r\n", StandardCharsets.US_ASCII));
             }
@@ -156,7 +188,7 @@ public final class PeerConnection {
             context.fireChannelRead(received);
             if (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX / 2 && !isEnding) {
                 isEnding = true;
-                context.channel().close();
+                sendGoAway();
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.redpoll.proto.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -26,6 +27,7 @@ import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.GrpcFrames;
 import io.redpoll.testing.Http2Frames;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -145,6 +147,26 @@ class PeerMemoryTest {
     }
 
     @Test
+    void untrustedPeerIsToldToReconnectWithoutAGracefulShutdown() throws Exception {
+        var channel = connect(new GrpcFrames().call(DELIVER).data(new byte[40 << 10]), right -> "NOPERM");
+        sockets.getLast().setSoTimeout(20_000);
+        var in = new DataInputStream(sockets.getLast().getInputStream());
+        in.skipNBytes("OK\r\n".length());
+        int lengthAndType;
+        do {
+            lengthAndType = in.readInt();
+            in.skipNBytes(5 + (lengthAndType >>> 8));
+        } while ((lengthAndType & 0xff) != Http2Frames.GOAWAY);
+
+        channel.eventLoop()
+                .submit(() -> {
+                    channel.close();
+                    assertFalse(channel.isOpen());
+                })
+                .sync();
+    }
+
+    @Test
     void cancelledCallIsNoLongerCharged() throws IOException {
         mayDeliver.complete(true);
         connect(new GrpcFrames().call(DELIVER).message(new byte[0]));
@@ -260,11 +282,15 @@ class PeerMemoryTest {
 
     /// Returns the server's side of the connection.
     private Channel connect(GrpcFrames frames) throws IOException {
+        return connect(frames, right -> null);
+    }
+
+    private Channel connect(GrpcFrames frames, PeerUser user) throws IOException {
         var loopback = InetAddress.getLoopbackAddress();
         try (var listener = ServerSocketChannel.open().bind(new InetSocketAddress(loopback, 0))) {
             sockets.add(new Socket(loopback, listener.socket().getLocalPort()));
             var channel = new NioSocketChannel(listener.accept());
-            loops.register(channel).addListener(registered -> server.accept(channel, right -> null, true));
+            loops.register(channel).addListener(registered -> server.accept(channel, user, true));
             assertEquals('+', sockets.getLast().getInputStream().read());
             send(frames.toBytes());
             return channel;
