@@ -2,6 +2,7 @@ package io.redpoll.node.command;
 
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import java.util.concurrent.RejectedExecutionException;
 
 /// The heap memory of a command that continues if its client disconnects, so that `maxclients` does not limit it.
 /// Safe for any thread.
@@ -34,5 +35,18 @@ public final class BackgroundWork {
     /// Must be called once.
     public void end() {
         HEAP.release(bytes);
+    }
+
+    /// Like [#end()], when the client's event loop runs the task that replies. The result is in the heap until
+    /// then.
+    public void endWithReply(Connection client, Runnable reply) {
+        try {
+            client.execute(() -> {
+                end();
+                reply.run();
+            });
+        } catch (RejectedExecutionException shuttingDown) {
+            end();
+        }
     }
 }

@@ -40,16 +40,16 @@ public final class PendingOutcome implements Waiting {
             work.end();
             throw e;
         }
-        var unused = outcome.whenComplete((_, _) -> work.end());
         var session = call.session();
         var reason = outcome.exceptionally(failure -> "the sentinels do not answer: " + ErrorText.of(failure));
         if (session.isOffloaded()) {
+            var _ = reason.thenRun(work::end);
             write(session.reply(), join(reason), success);
             return;
         }
         var waiting = new PendingOutcome();
         session.await(waiting);
-        var ignored = reason.thenAccept(refusal -> session.connection().execute(() -> {
+        var ignored = reason.thenAccept(refusal -> work.endWithReply(session.connection(), () -> {
             if (!waiting.isCancelled) {
                 session.replyAndWake(reply -> write(reply, refusal, success));
             }

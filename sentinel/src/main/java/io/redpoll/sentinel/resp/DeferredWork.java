@@ -39,10 +39,11 @@ final class DeferredWork {
             Consumer<RespWriter> reply;
             try {
                 reply = outcome(work);
-            } finally {
+            } catch (RuntimeException | Error bug) {
                 task.end();
+                throw bug;
             }
-            session.connection().execute(() -> {
+            task.endWithReply(session.connection(), () -> {
                 if (!session.isClosing()) {
                     session.replyAndWake(reply);
                 }
