@@ -12,6 +12,7 @@ import io.redpoll.node.command.Waiting;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -40,6 +41,9 @@ final class KeyWait implements Waiting {
 
     /// For this long after a claim, other threads wait for its release. Later they leave their work to its holder.
     private static final long CLAIM_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /// Errors can repeat long names, and those of all clients may wait for an event loop without a charge.
+    static final int ERROR_BYTES_MAX = 512;
 
     private final KeyWaits waits;
     private final Dispatcher home;
@@ -373,22 +377,23 @@ final class KeyWait implements Waiting {
         if (error != null) {
             counters.error(error.code());
         }
+        var text = error == null ? null : Arrays.copyOf(error.wire(), Math.min(error.wire().length, ERROR_BYTES_MAX));
         session.connection().execute(() -> {
             if (session.waiting() == this) {
                 beforeReply.run();
-                reply(error);
+                reply(text);
                 goOn();
             }
         });
         return true;
     }
 
-    private void reply(@Nullable CommandException error) {
+    private void reply(byte @Nullable [] error) {
         if (session.isWaitMuted()) {
             return;
         }
         if (error != null) {
-            session.reply().error(error.wire());
+            session.reply().error(error);
         } else {
             session.reply().nilArray();
         }

@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import static io.redpoll.node.command.Command.reads;
+import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Command.writes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,6 +15,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.command.PendingOutcome;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.NodeDirectives;
@@ -42,6 +44,8 @@ import io.redpoll.node.store.Snapshot;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespCommands;
 import java.nio.charset.StandardCharsets;
@@ -58,6 +62,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -238,6 +243,33 @@ class UnderestimatedWorkTest {
 
         assertTrue(writer.hasHandedOff());
         assertTrue(reader.awaitReply().contains("2-1"));
+    }
+
+    @Test
+    void longErrorOfABlockedClientIsCut() {
+        var group = "g".repeat(60_000);
+        apply("XGROUP CREATE s " + group + " 0 MKSTREAM");
+        var reader = loop.client(dispatch);
+        reader.ask("XREADGROUP GROUP " + group + " c BLOCK 0 STREAMS s >");
+
+        apply("XGROUP DESTROY s " + group);
+
+        var reply = reader.awaitReply();
+        assertTrue(reply.startsWith("-NOGROUP "));
+        assertEquals(1 + KeyWait.ERROR_BYTES_MAX, reply.length());
+    }
+
+    @Test
+    void outcomeStaysChargedUntilTheLoopHasReplied() {
+        var client = loop.client(dispatch);
+        var next = loop.client(dispatch);
+
+        client.ask("REFUSED");
+
+        assertTrue(next.ask("REFUSED").startsWith("-ERR too many administrative commands"));
+        assertEquals("-ERR refused", client.awaitReply());
+        next.ask("REFUSED");
+        assertEquals("-ERR refused", next.awaitReply());
     }
 
     @Test
@@ -702,6 +734,16 @@ class UnderestimatedWorkTest {
                             new AwaitedKeys(
                                     1, 1, Type.STRING, 0, false, () -> -retries.incrementAndGet(), (_, _) -> false));
         }
+
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command refused = runs("refused")
+                .does("Takes all memory for background work, and is refused at once.")
+                .since("1.0.0", "O(1)")
+                .by(call -> PendingOutcome.await(
+                        call,
+                        HeapBudget.COMMANDS.bytesMax() / 8,
+                        () -> CompletableFuture.<@Nullable String>completedFuture("refused"),
+                        RespWriter::ok));
 
         private static void work(long ns) {
             long beganNs = System.nanoTime();
