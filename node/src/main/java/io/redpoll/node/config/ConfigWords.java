@@ -2,8 +2,6 @@ package io.redpoll.node.config;
 
 import com.google.common.base.CharMatcher;
 import java.io.ByteArrayOutputStream;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -13,36 +11,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Words are separated by blanks. Between double quotes `\n`, `\r`, `\t`, `\b`, `\a`, `\xHH` and `\` before any other
 /// character are escapes; between single quotes only `\'` is. A closing quote ends the word. Consecutive `\xHH` are the
-/// bytes of a text in UTF-8.
+/// bytes of a text in [LosslessUtf8].
 public final class ConfigWords {
     private static final CharMatcher ESCAPED =
-            CharMatcher.inRange('\0', '\37').or(CharMatcher.anyOf("\"\\\177")).precomputed();
+            CharMatcher.inRange(' ', '~').negate().or(CharMatcher.anyOf("\"\\")).precomputed();
 
     private final String line;
-    private final Charset charset;
     private int at;
 
-    private ConfigWords(String line, Charset charset) {
+    private ConfigWords(String line) {
         this.line = line;
-        this.charset = charset;
     }
 
     /// The words, or null if a quote is not closed or is followed by more of a word.
     public static @Nullable List<String> split(String line) {
-        return split(line, StandardCharsets.UTF_8);
-    }
-
-    /// Like [#split(String)], for words that may be binary: each `\xHH` is one byte, and all other text is UTF-8.
-    public static @Nullable List<byte[]> splitBytes(String line) {
-        var bytes = StandardCharsets.ISO_8859_1;
-        var words = split(new String(line.getBytes(StandardCharsets.UTF_8), bytes), bytes);
-        return words == null
-                ? null
-                : words.stream().map(word -> word.getBytes(bytes)).toList();
-    }
-
-    private static @Nullable List<String> split(String line, Charset charset) {
-        var words = new ConfigWords(line, charset);
+        var words = new ConfigWords(line);
         var found = new ArrayList<String>();
         while (words.skipBlanks()) {
             var word = words.next();
@@ -52,6 +35,12 @@ public final class ConfigWords {
             found.add(word);
         }
         return found;
+    }
+
+    /// Like [#split(String)], for words that may be binary: each `\xHH` is one byte, and all other text is UTF-8.
+    public static @Nullable List<byte[]> splitBytes(String line) {
+        var words = split(line);
+        return words == null ? null : words.stream().map(LosslessUtf8::encode).toList();
     }
 
     /// The word as it is written in a line: in quotes if it needs them.
@@ -79,7 +68,7 @@ public final class ConfigWords {
                 case 7 -> quoted.append("\\a");
                 case '\b' -> quoted.append("\\b");
                 default -> {
-                    if (c < ' ' || c == 0x7f) {
+                    if (c < ' ' || c == 0x7f || LosslessUtf8.isRawByte(word, i)) {
                         quoted.append("\\x").append(HexFormat.of().toHexDigits((byte) c));
                     } else {
                         quoted.append(c);
@@ -144,7 +133,7 @@ public final class ConfigWords {
         for (; isByte(); at += 4) {
             bytes.write(HexFormat.fromHexDigits(line, at + 2, at + 4));
         }
-        return bytes.toString(charset);
+        return LosslessUtf8.decode(bytes.toByteArray());
     }
 
     private char escaped() {

@@ -8,6 +8,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.User;
 import io.redpoll.node.config.ConfigWords;
+import io.redpoll.node.config.LosslessUtf8;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -166,12 +167,11 @@ public final class AclUser implements User {
         return name + " " + account;
     }
 
-    /// The words of [#line()], decoded as UTF-8; none if the name is not UTF-8.
+    /// The words of [#line()], decoded as [LosslessUtf8].
     synchronized List<String> words() {
         if (words == null) {
-            var text = new String(line().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
-            var all = List.of(text.split(" "));
-            words = Users.latin(all.getFirst()).equals(name) ? all : List.of();
+            var text = LosslessUtf8.decode(line().getBytes(StandardCharsets.ISO_8859_1));
+            words = List.of(text.split(" "));
         }
         return words;
     }

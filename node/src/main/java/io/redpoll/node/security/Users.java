@@ -4,6 +4,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.User;
+import io.redpoll.node.config.LosslessUtf8;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.proto.process.HeapAccount;
@@ -122,13 +123,8 @@ public final class Users {
     }
 
     /// The users as lines of a configuration file. Each line is a name followed by its rules.
-    ///
-    /// Omits users whose name is not UTF-8. In the file, two such names could become the same.
     public List<List<String>> lines() {
-        return users.values().stream()
-                .map(AclUser::words)
-                .filter(words -> !words.isEmpty())
-                .toList();
+        return users.values().stream().map(AclUser::words).toList();
     }
 
     /// Converts lines of a configuration file to the format of [#replaceAll], which has one character for each byte.
@@ -140,7 +136,7 @@ public final class Users {
 
     /// Converts text to the format of this package, with one character for each byte.
     public static String latin(String text) {
-        return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+        return new String(LosslessUtf8.encode(text), StandardCharsets.ISO_8859_1);
     }
 
     /// Whether each of these passwords logs a client in as the default user, and a password is needed if any is given.

@@ -1,11 +1,15 @@
 package io.redpoll.node.config;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.redpoll.testing.Seed;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +48,16 @@ class ConfigWordsTest {
             String message = "with round " + round;
             assertEquals(List.of(word), ConfigWords.split(ConfigWords.quote(word)), message);
             assertEquals(List.of(word), ConfigWords.split(ConfigWords.quoteIfNeeded(word)), message);
+        }
+    }
+
+    @Test
+    void anyBytesSurviveAFileInUtf8() {
+        for (long round = 1; round <= 1000; round++) {
+            var bytes = text(round, 0xff).getBytes(ISO_8859_1);
+            var file = ConfigWords.quote(LosslessUtf8.decode(bytes)).getBytes(UTF_8);
+            var words = Objects.requireNonNull(ConfigWords.splitBytes(new String(file, UTF_8)));
+            assertArrayEquals(bytes, words.getFirst(), "with round " + round);
         }
     }
 

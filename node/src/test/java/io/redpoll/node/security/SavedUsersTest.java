@@ -1,6 +1,7 @@
 package io.redpoll.node.security;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.redpoll.node.command.CommandException;
@@ -31,6 +32,16 @@ class SavedUsersTest {
         users.set(Character.toString(0xfe), List.of(), TABLE);
         users.set(Character.toString(0xff), List.of(), TABLE);
         assertLoads();
+    }
+
+    @Test
+    void binaryNamesAndPatternsAreKept() {
+        users.set("\376", List.of("~\377*", "&\303\244\303"), TABLE);
+        var before = users.all().toString();
+
+        assertLoads();
+
+        assertEquals(before, users.all().toString());
     }
 
     @Test
