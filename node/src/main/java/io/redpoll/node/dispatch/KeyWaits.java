@@ -68,6 +68,13 @@ final class KeyWaits {
         }
     }
 
+    private static final class Retries {
+        final SequencedSet<Queue> queues = new LinkedHashSet<>();
+
+        /// Whether a task without a delay was started for them.
+        boolean isDue;
+    }
+
     /// The size of the replies that have not reached their clients' event loops yet.
     final AtomicLong undeliveredBytes = new AtomicLong();
 
@@ -76,7 +83,7 @@ final class KeyWaits {
 
     private final Set<KeyWait> waits = new LinkedHashSet<>();
     /// The queues that are to be retried, by their first client.
-    private final Map<KeyWait, SequencedSet<Queue>> retriesOfWait = new HashMap<>();
+    private final Map<KeyWait, Retries> retriesOfWait = new HashMap<>();
 
     private final Runnable retryPostponed = this::retryPostponed;
     private final AtomicIntegerArray entriesOfSlot = new AtomicIntegerArray(HashSlot.COUNT);
@@ -142,7 +149,7 @@ final class KeyWaits {
         any = !waits.isEmpty();
         var retries = retriesOfWait.isEmpty() ? null : retriesOfWait.remove(wait);
         if (retries != null) {
-            retries.forEach(this::retry);
+            retries.queues.forEach(this::retry);
         }
     }
 
@@ -222,7 +229,7 @@ final class KeyWaits {
 
     /// Like [#retry(int, Slice)].
     void retry(Queue queue) {
-        var wait = addRetry(queue);
+        var wait = addRetry(queue, false);
         if (wait != null) {
             wait.session().connection().execute(() -> retryNext(wait));
         }
@@ -230,22 +237,25 @@ final class KeyWaits {
 
     /// Like [#retry(Queue)], after the event loop has served its other clients.
     void retrySoon(Queue queue) {
-        var wait = addRetry(queue);
+        var wait = addRetry(queue, true);
         if (wait != null) {
             var _ = wait.session().connection().schedule(() -> retryNext(wait), 1);
         }
     }
 
-    /// Each wait has at most one task, so that tasks cannot pile up.
+    /// Each wait has at most one task with a delay and one without, so that tasks cannot pile up.
     ///
     /// @return the wait that needs a task now; null if none does
-    private synchronized @Nullable KeyWait addRetry(Queue queue) {
+    private synchronized @Nullable KeyWait addRetry(Queue queue, boolean isDelayed) {
         var entry = queue.first;
         if (entry == null) {
             return null;
         }
-        var queues = retriesOfWait.computeIfAbsent(entry.wait, _ -> new LinkedHashSet<>());
-        return queues.add(queue) && queues.size() == 1 ? entry.wait : null;
+        var retries = retriesOfWait.computeIfAbsent(entry.wait, _ -> new Retries());
+        boolean needsTask = isDelayed ? retries.queues.isEmpty() : !retries.isDue;
+        retries.isDue |= !isDelayed;
+        retries.queues.add(queue);
+        return needsTask ? entry.wait : null;
     }
 
     private void retryNext(KeyWait wait) {
@@ -257,16 +267,16 @@ final class KeyWaits {
 
     /// Leaves the other queues of the wait to the next turns of its event loop.
     private synchronized @Nullable Queue pollRetry(KeyWait wait) {
-        var queues = retriesOfWait.get(wait);
-        if (queues == null) {
+        var retries = retriesOfWait.get(wait);
+        if (retries == null) {
             return null;
         }
-        if (queues.size() == 1) {
+        if (retries.queues.size() == 1) {
             retriesOfWait.remove(wait);
         } else {
             var _ = wait.session().connection().schedule(() -> retryNext(wait), 0);
         }
-        return queues.removeFirst();
+        return retries.queues.removeFirst();
     }
 
     /// Marks a queue for a later retry, and returns the task for that. The task is the same for all queues, so it keeps

@@ -273,7 +273,7 @@ class UnderestimatedWorkTest {
     }
 
     @Test
-    void blockedClientHasOneTaskForAllRetries() {
+    void retriesOfABlockedClientShareTheirTasks() {
         loop.client(dispatch).ask("BLPOP a b c 0");
         var waits = dispatch.keyWaits();
 
@@ -282,7 +282,8 @@ class UnderestimatedWorkTest {
             waits.retryAll(0);
         }
 
-        assertEquals(1, loop.pendingTasks() + loop.scheduledTasks());
+        assertEquals(1, loop.pendingTasks());
+        assertEquals(1, loop.scheduledTasks());
     }
 
     @Test
