@@ -91,7 +91,7 @@ class TlsKeysTest {
         var intermediate = issue("intermediate", P_256, "authority");
         issue("leaf", P_256, "intermediate");
         var both = Files.readString(server.authority.certificate()) + Files.readString(intermediate);
-        assertEquals("+OK", use("leaf", "tls-ca-cert-file " + Files.writeString(directory.resolve("both"), both)));
+        assertEquals("+OK", use("leaf", "tls-ca-cert-file " + Files.writeString(directory.resolve("both.crt"), both)));
         assertEquals("+PONG", ping());
     }
 
