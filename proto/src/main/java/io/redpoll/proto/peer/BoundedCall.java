@@ -81,6 +81,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         method = definition.getMethodDescriptor();
         isReplication = method.getFullMethodName().equals("redpoll.shard.Replication/Stream");
         service = definition.getServerCallHandler().startCall(replies, headers);
+        usage.beginCall();
     }
 
     @Override
@@ -195,6 +196,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     /// @return the service, for its last callback
     private ServerCall.Listener<Q> releaseAll() {
+        usage.endCall();
         releaseDownTo(0);
         releaseUnsent();
         usage.charge(0, -replyBytes.getAndSet(Long.MIN_VALUE));

@@ -21,11 +21,10 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     private final ThreadFactory threads = Thread.ofVirtual().name("rpc-", 0).factory();
     private final AtomicInteger threadCount = new AtomicInteger();
 
-    /// Threads have a limit of their own, because a cancelled call may still have one.
-    private final long threadsMax;
+    private final PeerMemory memory;
 
-    CallCharges(long bytesMax) {
-        threadsMax = bytesMax / THREAD_BYTES;
+    CallCharges(PeerMemory memory) {
+        this.memory = memory;
     }
 
     /// Also reports when Netty closes a stream. That can be long after the call, if the peer does not read.
@@ -48,7 +47,8 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
         var streams = READING.get();
         var end = streams.endOfNewest();
-        if (threadCount.get() > threadsMax) {
+        // A cancelled call may still have its thread and its connection, so these have a limit of their own.
+        if ((long) THREAD_BYTES * threadCount.get() + memory.closedBytes() > memory.bytesMax()) {
             streams.usage().evict();
         }
         return new ServerStreamTracer() {

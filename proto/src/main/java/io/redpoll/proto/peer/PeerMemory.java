@@ -37,6 +37,10 @@ final class PeerMemory {
 
     private final HeapAccount heap;
     private final HeapAccount messages;
+
+    /// The closed connections that running calls keep in the heap.
+    private final HeapAccount closedConnections = HeapBudget.PEERS.open();
+
     private final AtomicLong nativeBytes = new AtomicLong();
 
     /// Oldest first.
@@ -51,6 +55,11 @@ final class PeerMemory {
 
     long bytesMax() {
         return messages.bytesMax();
+    }
+
+    /// The heap of closed connections whose calls still run. Closing further connections does not free it.
+    long closedBytes() {
+        return closedConnections.usedBytes();
     }
 
     /// @param disconnect closes the connection to make room; called on any thread
@@ -120,6 +129,12 @@ final class PeerMemory {
         @GuardedBy("this")
         private long keptHeapBytes;
 
+        @GuardedBy("this")
+        private int runningCalls;
+
+        @GuardedBy("this")
+        private long ownClosedBytes;
+
         private Usage(boolean isTrusted, Runnable disconnect) {
             this.isTrusted = isTrusted;
             this.disconnect = disconnect;
@@ -174,6 +189,19 @@ final class PeerMemory {
             }
         }
 
+        /// Keeps the connection charged until [#endCall()], even if it is closed meanwhile.
+        synchronized void beginCall() {
+            if (runningCalls++ == 0) {
+                closedConnections.charge(ownClosedBytes);
+            }
+        }
+
+        synchronized void endCall() {
+            if (--runningCalls == 0) {
+                closedConnections.release(ownClosedBytes);
+            }
+        }
+
         void evict() {
             close();
             disconnect.run();
@@ -185,6 +213,10 @@ final class PeerMemory {
 
         void close() {
             synchronized (this) {
+                if (!isClosed) {
+                    ownClosedBytes = Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + keptHeapBytes);
+                    closedConnections.charge(runningCalls > 0 ? ownClosedBytes : 0);
+                }
                 add(-ownHeapBytes, -ownNativeBytes);
                 isClosed = true;
             }

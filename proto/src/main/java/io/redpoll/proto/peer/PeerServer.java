@@ -178,7 +178,7 @@ public final class PeerServer implements AutoCloseable {
     }
 
     private Server start() {
-        var calls = new CallCharges(memory.bytesMax());
+        var calls = new CallCharges(memory);
         try {
             return NettyServerBuilder.forAddress(SocketlessListener.ADDRESS, InsecureServerCredentials.create())
                     .channelFactory(() -> listener)

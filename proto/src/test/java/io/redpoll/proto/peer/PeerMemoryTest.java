@@ -179,6 +179,17 @@ class PeerMemoryTest {
     }
 
     @Test
+    void closedConnectionIsChargedWhileItsCallWaits() throws Exception {
+        var channel = connect(new GrpcFrames().call(DELIVER).message(new byte[0]));
+        Await.until("the call waits", () -> mayDeliver.getNumberOfDependents() > 0);
+
+        channel.eventLoop().submit(() -> channel.close()).sync();
+
+        assertFalse(channel.isOpen());
+        assertTrue(HeapBudget.PEERS.usedBytes() >= usedBefore + PeerMemory.CONNECTION_BYTES);
+    }
+
+    @Test
     void incompleteMessagesAreBounded() throws IOException {
         var channel =
                 connect(new GrpcFrames().call(DELIVER).message(new byte[0]).prefix(8 << 20));
