@@ -821,6 +821,10 @@ public final class Session {
         if (tasks != null) {
             tasks.values().forEach(Runnable::run);
         }
+        // Background work can keep this session in the heap, and is not charged for these texts.
+        name = new byte[0];
+        libraryName = new byte[0];
+        libraryVersion = new byte[0];
     }
 
     /// Back to the state of a new connection (RESET), except for its id.

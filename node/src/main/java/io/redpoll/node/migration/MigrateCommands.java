@@ -76,6 +76,7 @@ public final class MigrateCommands implements Family {
         MigrationThreads.POOL.execute(() -> {
             var outcome = run(wanted, bytes);
             session.connection().execute(() -> {
+                heap.release(bytes);
                 session.writtenPosition(Math.max(session.writtenPosition(), outcome.writtenPosition()));
                 session.sawData(beganIn);
                 session.replyAndWake(reply -> {
@@ -92,8 +93,9 @@ public final class MigrateCommands implements Family {
     private KeyMigrator.Outcome run(KeyMigrator.MigrateOptions wanted, long bytes) {
         try {
             return migrations.run(wanted);
-        } finally {
+        } catch (RuntimeException | Error bug) {
             heap.release(bytes);
+            throw bug;
         }
     }
 

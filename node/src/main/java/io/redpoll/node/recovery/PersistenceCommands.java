@@ -73,11 +73,13 @@ public final class PersistenceCommands implements Family {
             boolean saved;
             try {
                 saved = saver.save();
-            } finally {
+            } catch (RuntimeException | Error bug) {
                 work.end();
+                throw bug;
             }
-            session.connection()
-                    .execute(() -> session.replyAndWake(saved ? RespWriter::ok : reply -> reply.error("ERR")));
+            work.endWithReply(
+                    session.connection(),
+                    () -> session.replyAndWake(saved ? RespWriter::ok : reply -> reply.error("ERR")));
         });
     }
 

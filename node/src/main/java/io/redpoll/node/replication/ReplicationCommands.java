@@ -103,10 +103,10 @@ public final class ReplicationCommands implements Family {
             session.reply().ok();
         }
         var changes = RoleChanges.of(session);
-        var change = changes.last.thenApplyAsync(_ -> changeRole(master, work), background);
+        var change = changes.last.thenApplyAsync(_ -> changeRole(master), background);
         changes.last = change;
         changes.pendingCount++;
-        var unused = change.thenAccept(error -> session.connection().execute(() -> {
+        var unused = change.thenAccept(error -> work.endWithReply(session.connection(), () -> {
             if (!isQueued) {
                 session.replyAndWake(reply -> error.ifPresentOrElse(reply::error, reply::ok));
             } else if (--changes.pendingCount == 0) {
@@ -116,7 +116,7 @@ public final class ReplicationCommands implements Family {
     }
 
     /// Returns the error for the client, if any.
-    private Optional<String> changeRole(Optional<HostAndPort> master, BackgroundWork work) {
+    private Optional<String> changeRole(Optional<HostAndPort> master) {
         try {
             if (master.isPresent()) {
                 member.replicaOf(master.get().host(), master.get().port());
@@ -128,8 +128,6 @@ public final class ReplicationCommands implements Family {
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "The role of this node cannot be changed", e);
             return Optional.of("ERR the role cannot be changed: " + ErrorText.of(e));
-        } finally {
-            work.end();
         }
     }
 
