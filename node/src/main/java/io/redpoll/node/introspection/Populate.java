@@ -66,10 +66,18 @@ final class Populate {
             }
             text.bulk(NX);
             if (text.size() > TEXT_BYTES) {
-                client.run(database);
+                runBatch(client, database);
             }
         }
-        client.run(database);
+        runBatch(client, database);
+    }
+
+    /// Stops at the first error, except for keys that belong to another node.
+    private static void runBatch(InternalClient client, int database) throws InterruptedException {
+        var error = InternalClient.firstError(client.ask(database));
+        if (!error.isEmpty() && !error.startsWith("MOVED ") && !error.startsWith("ASK ")) {
+            throw new CommandException(error);
+        }
     }
 
     private static long positive(Call call, int index) {

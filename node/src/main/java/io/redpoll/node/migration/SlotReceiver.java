@@ -10,7 +10,6 @@ import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.dispatch.TooManyClientsException;
 import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.process.HeapAccount;
@@ -346,7 +345,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private static String run(InternalClient writer) {
             try {
-                var error = firstError(writer.askWhile(DATABASE, Receiving::mayContinue));
+                var error = InternalClient.firstError(writer.askWhile(DATABASE, Receiving::mayContinue));
                 return error.isEmpty() && Context.current().isCancelled() ? OVER : error;
             } catch (IllegalArgumentException malformed) {
                 return ErrorText.of(malformed);
@@ -358,7 +357,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         /// Keeps the replies only if there is an error among them.
         private static boolean mayContinue(RespWriter replies) {
-            if (!firstError(replies).isEmpty()) {
+            if (!InternalClient.firstError(replies).isEmpty()) {
                 return false;
             }
             replies.clear();
@@ -410,24 +409,6 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                         transfer.getBegan() == began && transfer.getTarget().equals(own.getId()))
                 .findFirst()
                 .orElse(null);
-    }
-
-    /// The first error among replies; empty if there is none.
-    static String firstError(RespWriter replies) {
-        var text = new Slice().point(replies.address(), replies.size());
-        for (int at = 0; at < text.length(); ) {
-            int end = at;
-            while (text.at(end) != '\r') {
-                end++;
-            }
-            var line = new Slice().point(text.address() + at + 1, end - at - 1);
-            if (text.at(at) == '-') {
-                return line.toString();
-            }
-            boolean isBulk = text.at(at) == '$' && line.toLong() >= 0;
-            at = end + 2 + (isBulk ? (int) line.toLong() + 2 : 0);
-        }
-        return "";
     }
 
     /// Waits for room, because a shortage usually ends when the journal is written or memory is defragmented.

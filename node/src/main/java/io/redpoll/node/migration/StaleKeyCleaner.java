@@ -87,6 +87,6 @@ public final class StaleKeyCleaner {
     }
 
     private static boolean tryUnlink(InternalClient client) throws InterruptedException {
-        return SlotReceiver.firstError(client.ask(DATABASE)).isEmpty();
+        return InternalClient.firstError(client.ask(DATABASE)).isEmpty();
     }
 }

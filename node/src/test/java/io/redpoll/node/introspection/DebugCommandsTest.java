@@ -208,4 +208,12 @@ class DebugCommandsTest {
                 """);
         }
     }
+
+    @Test
+    void populateStopsWhenMemoryIsFull() throws IOException {
+        try (var node = TestServers.start("--enable-debug-command", "yes", "--maxmemory", "20mb");
+                var peer = new RespClient(node.port())) {
+            assertTrue(peer.ask("DEBUG POPULATE 1000 key 100000").startsWith("-OOM"));
+        }
+    }
 }

@@ -11,6 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.server.StallingDisk;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.process.MemoryCeiling;
@@ -40,17 +41,17 @@ class SlotReceiverTest {
     @Test
     void theFirstErrorAmongRepliesIsFound() {
         var replies = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-        assertEquals("", SlotReceiver.firstError(replies));
+        assertEquals("", InternalClient.firstError(replies));
         replies.ok();
         replies.bulk("-1\r\n-2");
         replies.nil();
         replies.array(2);
         replies.integer(-5);
         replies.bulk("");
-        assertEquals("", SlotReceiver.firstError(replies));
+        assertEquals("", InternalClient.firstError(replies));
         replies.error("OOM command not allowed");
         replies.error("ERR another");
-        assertEquals("OOM command not allowed", SlotReceiver.firstError(replies));
+        assertEquals("OOM command not allowed", InternalClient.firstError(replies));
     }
 
     /// The source deletes its copy of the keys after the last confirmation.
