@@ -3,7 +3,6 @@ package io.redpoll.node.config;
 import com.google.common.base.Ascii;
 import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -146,7 +145,7 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
 
     private static String text(Path file) throws ConfigFileException {
         try {
-            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+            return LosslessUtf8.decode(Files.readAllBytes(file));
         } catch (NoSuchFileException e) {
             throw ConfigFileException.unreadable(file.toString(), "No such file or directory");
         } catch (IOException e) {

@@ -2,6 +2,7 @@ package io.redpoll.node.config;
 
 import io.redpoll.proto.file.DurableFile;
 import io.redpoll.proto.file.PrivateFiles;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -36,7 +37,7 @@ public final class ConfigRewrite {
     }
 
     static void write(Path file, Config config) throws IOException {
-        var before = Files.exists(file) ? Files.readAllLines(file, StandardCharsets.UTF_8) : List.<String>of();
+        var before = Files.exists(file) ? read(file) : List.<String>of();
         replace(file, new ConfigRewrite(config, before).lines());
     }
 
@@ -100,6 +101,13 @@ public final class ConfigRewrite {
         }
     }
 
+    /// The lines of a file, in [LosslessUtf8].
+    public static List<String> read(Path file) throws IOException {
+        var lines = new ArrayList<>(Files.readAllLines(file, StandardCharsets.ISO_8859_1));
+        lines.replaceAll(line -> LosslessUtf8.decode(line.getBytes(StandardCharsets.ISO_8859_1)));
+        return lines;
+    }
+
     /// Replaces the file. Follows symbolic links, and keeps the permissions, because the file may contain passwords.
     public static void replace(Path path, List<String> lines) throws IOException {
         boolean isNew = Files.notExists(path);
@@ -109,9 +117,10 @@ public final class ConfigRewrite {
         try {
             PrivateFiles.createReplacement(beside, file, PrivateFiles.OWNER).close();
             try (var channel = FileChannel.open(beside, StandardOpenOption.WRITE);
-                    var text = Channels.newWriter(channel, StandardCharsets.UTF_8)) {
+                    var text = new BufferedOutputStream(Channels.newOutputStream(channel))) {
                 for (var line : lines) {
-                    text.append(line).append('\n');
+                    text.write(LosslessUtf8.encode(line));
+                    text.write('\n');
                 }
                 text.flush();
                 channel.force(true);

@@ -2,6 +2,7 @@ package io.redpoll.node.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.base.Utf8;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -13,6 +14,9 @@ public final class LosslessUtf8 {
     private LosslessUtf8() {}
 
     public static String decode(byte[] bytes) {
+        if (Utf8.isWellFormed(bytes)) {
+            return new String(bytes, UTF_8); // takes a third of the heap
+        }
         var in = ByteBuffer.wrap(bytes);
         var out = CharBuffer.allocate(bytes.length);
         var decoder = UTF_8.newDecoder();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.redpoll.node.config.Config.Assignment;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -119,5 +120,15 @@ class ConfigRewriteTest {
         return config.settings().stream()
                 .map(setting -> setting.name() + " " + config.text(setting.name()))
                 .toList();
+    }
+
+    @Test
+    void bytesThatAreNotUtf8Stay() throws Exception {
+        var text = "# caf\u00e9\nuser reader on nopass ~caf\u00e9 +get\n";
+        var file = Files.writeString(directory.resolve("redis.conf"), text, StandardCharsets.ISO_8859_1);
+
+        NodeDirectives.read(List.of(file.toString())).rewrite();
+
+        assertEquals(text, Files.readString(file, StandardCharsets.ISO_8859_1));
     }
 }

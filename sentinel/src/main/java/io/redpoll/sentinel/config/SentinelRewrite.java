@@ -8,9 +8,7 @@ import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import io.redpoll.sentinel.state.StateLimits;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -303,9 +301,7 @@ public final class SentinelRewrite {
         if (!Files.isRegularFile(file)) {
             throw new IOException(file + " is not a regular file");
         }
-        try (var text = new BufferedReader(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
-            return text.readAllLines();
-        }
+        return ConfigRewrite.read(file);
     }
 
     private synchronized List<String> rewritten(List<String> before) {
