@@ -156,6 +156,6 @@ final class Ciphers {
             }
             chosen.add(word);
         }
-        return chosen;
+        return chosen.stream().distinct().toList();
     }
 }
