@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -47,6 +48,7 @@ public final class RespServer implements AutoCloseable {
     private final Supplier<Runner> runners;
     private final EventLoopGroup loops;
     private final Map<EventLoop, Runner> runnerOfLoop = new ConcurrentHashMap<>();
+    private final Set<EventLoop> loopsWithQueuedRelease = ConcurrentHashMap.newKeySet();
     private final EventLoopGroup acceptor;
     private final Listeners listeners;
     private final Listeners tlsListeners;
@@ -195,7 +197,14 @@ public final class RespServer implements AutoCloseable {
 
     /// Makes each event loop free its cached memory soon.
     public void releaseAllCachedBlocks() {
-        runnerOfLoop.forEach((loop, runner) -> loop.execute(runner::releaseCachedBlocks));
+        runnerOfLoop.forEach((loop, runner) -> {
+            if (loopsWithQueuedRelease.add(loop)) {
+                loop.execute(() -> {
+                    loopsWithQueuedRelease.remove(loop);
+                    runner.releaseCachedBlocks();
+                });
+            }
+        });
     }
 
     private void serve(Channel channel, User user) {
