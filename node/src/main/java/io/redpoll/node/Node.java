@@ -442,6 +442,7 @@ public final class Node implements AutoCloseable {
             throw new IOException(e.reason(), e);
         }
         server.listen(serverConfig);
+        config.beforeRewrite(() -> server.requireListener("a node that listens nowhere would not start again"));
         if (state.isClusterEnabled()) {
             var external = ExternalAccessConfig.of(config);
             server.listenExternal(serverConfig.bind(), external.port(), external.tlsPort(), serverConfig.tcpBacklog());

@@ -53,8 +53,8 @@ public final class Config {
     private final Set<Setting<?>> setOutsideFile = new HashSet<>();
     private final List<Follower<?>> followers = new ArrayList<>();
     private volatile Map<Setting<?>, Object> values;
-    private Runnable beforeRewrite = () -> {};
-    private final List<AfterRewrite> afterRewrite = new ArrayList<>();
+    private final List<RewriteTask> beforeRewrite = new ArrayList<>();
+    private final List<RewriteTask> afterRewrite = new ArrayList<>();
 
     /// Applies changed settings. If that fails, for instance because a port is in use, the whole CONFIG SET is undone.
     @FunctionalInterface
@@ -69,7 +69,7 @@ public final class Config {
 
     /// A task that fails the rewrite if it throws.
     @FunctionalInterface
-    public interface AfterRewrite {
+    public interface RewriteTask {
         void run() throws IOException;
     }
 
@@ -339,13 +339,14 @@ public final class Config {
         }
     }
 
-    /// Sets a task that runs before each [#rewrite()], to [note][#note] settings that were not changed by CONFIG SET.
-    public synchronized void beforeRewrite(Runnable task) {
-        beforeRewrite = task;
+    /// Adds a task that runs before each [#rewrite()]. It may [note][#note] settings, or throw to prevent the
+    /// rewrite.
+    public synchronized void beforeRewrite(RewriteTask task) {
+        beforeRewrite.add(task);
     }
 
     /// Adds a task that runs after each successful [#rewrite()], under this object's lock.
-    public synchronized void afterRewrite(AfterRewrite task) {
+    public synchronized void afterRewrite(RewriteTask task) {
         afterRewrite.add(task);
     }
 
@@ -356,7 +357,9 @@ public final class Config {
         if (file == null) {
             throw new ConfigException("The server is running without a config file");
         }
-        beforeRewrite.run();
+        for (var task : beforeRewrite) {
+            task.run();
+        }
         ConfigRewrite.write(file, this);
         for (var task : afterRewrite) {
             task.run();

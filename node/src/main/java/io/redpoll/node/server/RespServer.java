@@ -103,9 +103,7 @@ public final class RespServer implements AutoCloseable {
             listeners.listenUnix(
                     config.unixSocket(), config.unixSocketMode(), config.unixSocketGroup(), config.tcpBacklog());
         }
-        if (!listeners.isListening() && !tlsListeners.isListening()) {
-            throw new IOException("Configured to not listen anywhere, exiting.");
-        }
+        requireListener("Configured to not listen anywhere, exiting.");
     }
 
     /// Begins to accept clients, with TLS and without.
@@ -162,6 +160,13 @@ public final class RespServer implements AutoCloseable {
         } catch (ConfigException e) {
             first.getKey().move(before, to.tcpBacklog());
             throw e;
+        }
+    }
+
+    /// Throws with this message if clients cannot connect at all: not by TCP, TLS or the Unix socket.
+    public void requireListener(String message) throws IOException {
+        if (!listeners.isListening() && !tlsListeners.isListening()) {
+            throw new IOException(message);
         }
     }
 
