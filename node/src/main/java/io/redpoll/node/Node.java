@@ -20,6 +20,7 @@ import io.redpoll.node.config.JournalDirectives;
 import io.redpoll.node.config.KeyspaceDirectives;
 import io.redpoll.node.config.MetricsConfig;
 import io.redpoll.node.config.MonitoringConfig;
+import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.config.PubSubConfig;
 import io.redpoll.node.config.RebalanceConfig;
@@ -442,6 +443,7 @@ public final class Node implements AutoCloseable {
             throw new IOException(e.reason(), e);
         }
         server.listen(serverConfig);
+        config.beforeRewrite(() -> NodeDirectives.check(config));
         config.beforeRewrite(() -> server.requireListener("a node that listens nowhere would not start again"));
         if (state.isClusterEnabled()) {
             var external = ExternalAccessConfig.of(config);

@@ -48,7 +48,8 @@ public record ClusterConfig(
             ALL.yesNo("cluster-enabled", false).fixed();
     static final Setting<String> CLUSTER_CONFIG_FILE =
             ALL.text("cluster-config-file", "nodes.conf").fixed();
-    static final Setting<List<HostAndPort>> CLUSTER_SENTINELS = ALL.hostsAndPorts("cluster-sentinels");
+    static final Setting<List<HostAndPort>> CLUSTER_SENTINELS =
+            ALL.hostsAndPorts("cluster-sentinels").fixedOfOurs();
     static final Setting<String> CLUSTER_SECRET = ALL.text("cluster-secret", "");
     static final Setting<String> SECOND_CLUSTER_SECRET = ALL.text("second-cluster-secret", "");
     static final Setting<Integer> CLUSTER_NODE_TIMEOUT =

@@ -70,7 +70,7 @@ public final class Config {
     /// A task that fails the rewrite if it throws.
     @FunctionalInterface
     public interface RewriteTask {
-        void run() throws IOException;
+        void run() throws ConfigException, IOException;
     }
 
     /// A directive with the value that it should get.
@@ -194,10 +194,10 @@ public final class Config {
         return follower.last;
     }
 
-    /// Removes the listeners of [#follow] and [#afterRewrite], so that the parts of a server that has been closed can
-    /// be collected.
+    /// Removes all listeners and tasks, so that the parts of a server that has been closed can be collected.
     public synchronized void forgetFollowers() {
         followers.clear();
+        beforeRewrite.clear();
         afterRewrite.clear();
     }
 

@@ -2,6 +2,8 @@ package io.redpoll.node.config;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 
 /// All directives of a node: those of its packages, and those of Redis that are accepted but have no effect.
 public final class NodeDirectives {
@@ -30,7 +32,12 @@ public final class NodeDirectives {
         // and --dir overrides it.
         var lines = ConfigLines.of(commandLine, input, environment).lastOnly(JournalDirectives.DIR.name());
         var config = Config.of(lines, areas());
-        check(config, lines);
+        try {
+            check(config);
+        } catch (ConfigException e) {
+            var setting = Objects.requireNonNull(config.find(e.directive()));
+            throw last(lines, setting.names().keySet()).wrong(e.reason());
+        }
         return config;
     }
 
@@ -59,30 +66,26 @@ public final class NodeDirectives {
         };
     }
 
-    /// Checks rules that concern more than one directive.
-    private static void check(Config config, ConfigLines lines) throws ConfigFileException {
+    /// Checks rules that concern more than one directive. A node that breaks them does not start.
+    public static void check(Config config) throws ConfigException {
         if (config.get(ClusterConfig.CLUSTER_ENABLED)
                 && config.get(ReplicationConfig.REPLICAOF).isPresent()) {
-            throw last(lines, "replicaof", "slaveof").wrong("replicaof directive not allowed in cluster mode");
+            throw new ConfigException("replicaof", "replicaof directive not allowed in cluster mode");
         }
-        try {
-            StrictConfig.of(config).check();
-        } catch (ConfigException e) {
-            throw last(lines, "replication-mode", "replication-mode").wrong(e.reason());
-        }
+        StrictConfig.of(config).check();
         int port = config.get(ServerConfig.PORT);
         if (config.get(ClusterConfig.CLUSTER_ENABLED) && port == 0 && !TlsConfig.isBetweenServers(config)) {
-            throw last(lines, "port", "port").wrong("a node of a cluster needs port or tls-cluster yes");
+            throw new ConfigException("port", "a node of a cluster needs port or tls-cluster yes");
         }
         int tlsPort = config.get(TlsConfig.TLS_PORT);
         if (port != 0 && port == tlsPort) {
-            throw last(lines, "tls-port", "tls-port").wrong("port and tls-port are the same");
+            throw new ConfigException("tls-port", "port and tls-port are the same");
         }
     }
 
-    static ConfigLines.Line last(ConfigLines lines, String name, String formerName) {
+    static ConfigLines.Line last(ConfigLines lines, Set<String> names) {
         return lines.lines().reversed().stream()
-                .filter(line -> line.name().equals(name) || line.name().equals(formerName))
+                .filter(line -> names.contains(line.name()))
                 .findFirst()
                 .orElseThrow();
     }

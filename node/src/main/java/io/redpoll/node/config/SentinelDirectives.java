@@ -82,11 +82,11 @@ public record SentinelDirectives(Config config, Path directory, List<String> wit
     private static void check(Config config, ConfigLines lines) throws ConfigFileException {
         int port = config.get(ServerConfig.PORT);
         if (port == config.get(TlsConfig.TLS_PORT)) {
-            throw NodeDirectives.last(lines, "port", "tls-port")
+            throw NodeDirectives.last(lines, Set.of("port", "tls-port"))
                     .wrong(port == 0 ? "a sentinel needs port or tls-port" : "port and tls-port are the same");
         }
         if (config.get(MetricsConfig.METRICS_TLS)) {
-            throw NodeDirectives.last(lines, "metrics-tls", "metrics-tls")
+            throw NodeDirectives.last(lines, Set.of("metrics-tls"))
                     .wrong("the metrics of a sentinel cannot be encrypted");
         }
     }

@@ -98,10 +98,10 @@ class ConfigRewriteTest {
     void wordsCannotBreakTheirLine() throws Exception {
         var file = Files.createFile(directory.resolve("redis.conf"));
         var config = NodeDirectives.read(List.of(file.toString()));
-        config.set(
-                List.of(new Assignment("bind", "127.0.0.1 -\"a"), new Assignment("cluster-sentinels", "a\nb:1 c':2")));
+        config.set(List.of(new Assignment("bind", "127.0.0.1 -\"a")));
+        config.note(ClusterConfig.CLUSTER_SENTINELS, List.of(new HostAndPort("a\nb", 1), new HostAndPort("c'", 2)));
         ReplicationConfig.note(config, () -> Optional.of(new HostAndPort("a 1\nenable-debug-command yes\n#", 1)));
-        assertThrows(ConfigException.class, () -> config.set(List.of(new Assignment("cluster-sentinels", "[[]]:1"))));
+        assertThrows(ConfigFileException.class, () -> NodeDirectives.read(List.of("--cluster-sentinels", "[[]]:1")));
         config.rewrite();
 
         assertEquals(texts(config), texts(NodeDirectives.read(List.of(file.toString()))));

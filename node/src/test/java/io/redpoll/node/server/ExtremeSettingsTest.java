@@ -5,10 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ExtremeSettingsTest {
     @Test
@@ -34,6 +38,39 @@ class ExtremeSettingsTest {
                 var client = server.operator()) {
             var reply = client.ask("CONFIG SET tls-cert-file /dev/null");
             assertTrue(reply.contains("not a regular file"), reply);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"port 0", "bind -203.0.113.1"})
+    void rewriteIsRefusedIfTheNodeListensNowhere(String setting, @TempDir Path directory) throws Exception {
+        var file = Files.writeString(directory.resolve("redis.conf"), "");
+        try (var node = TestServers.start(file);
+                var client = new RespClient(node.port())) {
+            assertEquals("+OK", client.ask("CONFIG SET " + setting));
+
+            assertTrue(client.ask("CONFIG REWRITE").contains("listens nowhere"));
+            assertEquals("", Files.readString(file));
+        }
+    }
+
+    @Test
+    void rewriteIsRefusedIfBothPortsAreTheSame(@TempDir Path directory) throws Exception {
+        var issued = new TestAuthority(directory, "authority").issue("server");
+        var text = "tls-auth-clients no\ntls-cert-file " + issued.certificate() + "\ntls-key-file " + issued.key();
+        try (var node = TestServers.start(Files.writeString(directory.resolve("redis.conf"), text));
+                var client = new RespClient(node.port())) {
+            assertEquals("+OK", client.ask("CONFIG SET bind -127.0.0.1 tls-port " + node.port()));
+
+            assertEquals("-ERR port and tls-port are the same", client.ask("CONFIG REWRITE"));
+        }
+    }
+
+    @Test
+    void sentinelsDoNotChangeWhileTheNodeRuns() throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port())) {
+            assertTrue(client.ask("CONFIG SET cluster-sentinels 127.0.0.1:0").startsWith("-ERR CONFIG SET failed"));
         }
     }
 }
