@@ -27,7 +27,7 @@ public final class InternalClient implements AutoCloseable {
 
     /// Allows as many arguments as a client's command may have with this heap. Another node may have a larger one.
     private static final RespLimits LIMITS = new RespLimits(
-            CommandMemory.ARGUMENTS_MAX, RespLimits.INTERNAL.argumentBytes(), RespLimits.DEFAULT.inlineBytes(), true);
+            CommandMemory.ARGUMENTS_MAX, RespLimits.INTERNAL.argumentBytes(), RespLimits.MASTER.inlineBytes(), true);
 
     private static final int EMPTY_ARGUMENT_BYTES = "$0\r\n\r\n".length();
 

@@ -67,7 +67,7 @@ final class ManualLoop {
         String ask(String words) {
             var bytes = Slice.of(words + "\r\n");
             var requests = new Requests();
-            new RespReader(RespLimits.DEFAULT).read(bytes.address(), bytes.address() + bytes.length(), requests, 1);
+            new RespReader(RespLimits.INTERNAL).read(bytes.address(), bytes.address() + bytes.length(), requests, 1);
             dispatcher.run(session, requests);
             return heard();
         }

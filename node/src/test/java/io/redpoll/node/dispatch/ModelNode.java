@@ -109,7 +109,7 @@ public final class ModelNode implements AutoCloseable {
     private final Rewriter rewriter;
     private final Session session;
     private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-    private final RespReader reader = new RespReader(RespLimits.DEFAULT);
+    private final RespReader reader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
     private final List<String> asked = new ArrayList<>();
     private long lastEnd = -1;

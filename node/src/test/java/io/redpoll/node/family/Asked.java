@@ -56,7 +56,7 @@ final class Asked {
     String reply(String line) {
         var bytes = Slice.of(line + "\r\n");
         var requests = new Requests();
-        new RespReader(RespLimits.DEFAULT).read(bytes.address(), bytes.address() + bytes.length(), requests, 1);
+        new RespReader(RespLimits.INTERNAL).read(bytes.address(), bytes.address() + bytes.length(), requests, 1);
         var name = Slice.of("").point(requests.address(0, 0), requests.length(0, 0));
         var command = Objects.requireNonNull(table.find(name), line);
         if (command.hasSubcommands() && requests.arguments(0) > 1) {

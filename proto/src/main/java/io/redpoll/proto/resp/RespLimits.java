@@ -16,6 +16,9 @@ public record RespLimits(int arguments, long argumentBytes, int inlineBytes, boo
 
     private static final int INLINE_BYTES = 64 * 1024;
 
+    /// Servers send no long inline commands. Their arguments would take more heap than is expected for their size.
+    private static final int MASTER_INLINE_BYTES = 256;
+
     /// Before authentication: 10 arguments of 16 KiB, as in Redis (networking.c, processMultibulkBuffer).
     public static final RespLimits UNAUTHENTICATED = new RespLimits(10, 16 * 1024, INLINE_BYTES, false);
 
@@ -32,7 +35,7 @@ public record RespLimits(int arguments, long argumentBytes, int inlineBytes, boo
     public static final RespLimits MASTER = new RespLimits(
             Math.clamp(HeapBudget.COMMANDS.bytesMax() / 42, 1, Integer.MAX_VALUE),
             Slice.VALUE_BYTES_MAX,
-            INLINE_BYTES,
+            MASTER_INLINE_BYTES,
             true);
 
     /// For a client that has authenticated.

@@ -310,10 +310,12 @@ public final class RespReader {
         while (newline < to && Memory.getByte(newline) != '\n') {
             newline++;
         }
+        // As in Redis, the read that completes a line may take it above the limit.
+        if (newline - start > (newline == to ? 1L : 2L) * limits.inlineBytes()) {
+            fail("too big inline request");
+            return start;
+        }
         if (newline == to) {
-            if (to - start > limits.inlineBytes()) {
-                fail("too big inline request");
-            }
             resumeOffset = newline - start;
             return start;
         }

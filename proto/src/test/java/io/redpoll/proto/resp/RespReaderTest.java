@@ -106,6 +106,13 @@ class RespReaderTest {
     }
 
     @Test
+    void completeInlineCommandIsLimited() {
+        assertNull(error("a ".repeat(40_000) + "\n", RespLimits.DEFAULT));
+        assertEquals("Protocol error: too big inline request", error("a ".repeat(70_000) + "\n", RespLimits.DEFAULT));
+        assertEquals("Protocol error: too big inline request", error("a ".repeat(1_000) + "\n", RespLimits.MASTER));
+    }
+
+    @Test
     void aPlainLineEndsSomewhere() {
         assertNull(error("x".repeat(64 * 1024), RespLimits.DEFAULT));
         assertEquals("Protocol error: too big inline request", error("x".repeat(64 * 1024 + 1), RespLimits.DEFAULT));
