@@ -125,7 +125,9 @@ final class GroupClient implements AutoCloseable {
             throws IOException {
         admit(members);
         transport.addRaftPeers(members.stream().map(Peer::toRaft).toList());
-        return new Attempts(members, request).run();
+        try (var attempts = new Attempts(members, request)) {
+            return attempts.run();
+        }
     }
 
     private static void admit(List<Peer> members) throws IOException {
@@ -135,11 +137,12 @@ final class GroupClient implements AutoCloseable {
     }
 
     /// The attempts to get one request to the leader.
-    private final class Attempts {
+    private final class Attempts implements AutoCloseable {
         private final List<Peer> members;
         private final Function<RaftPeerId, RaftClientRequest> request;
         private final long beganNs = System.nanoTime();
         private final Map<RaftPeerId, Future<RaftClientReply>> open = new HashMap<>();
+        private final Context.CancellableContext context = Context.ROOT.withCancellation();
 
         /// Why the last attempt at a member has failed.
         private final Map<RaftPeerId, String> failures = new LinkedHashMap<>();
@@ -204,7 +207,9 @@ final class GroupClient implements AutoCloseable {
         /// Returns null if there is no decision yet.
         private @Nullable RaftClientReply ask(RaftPeerId member) throws IOException {
             var call = open.computeIfAbsent(
-                    member, _ -> start(() -> transport.send(request.apply(member), REQUEST_MS_MAX - elapsedMs())));
+                    member,
+                    _ -> start(
+                            context.wrap(() -> transport.send(request.apply(member), REQUEST_MS_MAX - elapsedMs()))));
             RaftClientReply reply;
             try {
                 reply = await(call, WAIT_MS);
@@ -253,6 +258,18 @@ final class GroupClient implements AutoCloseable {
         /// The longer the request has taken, the longer the pause.
         private void pause() throws InterruptedIOException {
             RaftTransport.pause(Math.clamp(elapsedMs() / 4, 2, PAUSE_MS_MAX));
+        }
+
+        /// Cancels the open attempts, because nobody is charged for their memory any more. An attempt at this
+        /// member itself cannot be cancelled, so the thread of a cancelled call waits for it.
+        @Override
+        public void close() throws IOException {
+            context.close();
+            while (Context.current().isCancelled()
+                    && !isClosed
+                    && !open.values().stream().allMatch(Future::isDone)) {
+                pause();
+            }
         }
     }
 

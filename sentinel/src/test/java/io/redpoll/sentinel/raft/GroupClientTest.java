@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -14,6 +15,7 @@ import io.redpoll.proto.rpc.RaftReply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.protocol.ClientId;
@@ -40,6 +42,28 @@ class GroupClientTest {
 
             assertEquals(1 + GroupClient.UNKNOWN_LEADERS_MAX, asked.size());
             assertTrue(String.valueOf(failure.getMessage()).contains("unknown leaders"));
+        }
+    }
+
+    @Test
+    void attemptsEndWithTheCallThatHasCausedThem() {
+        var caller = Context.ROOT.withCancellation();
+        var attemptIsCancelled = new CompletableFuture<Boolean>();
+        var transport = new RaftTransport(
+                member -> {
+                    Context.current().addListener(_ -> attemptIsCancelled.complete(true), Runnable::run);
+                    caller.close();
+                    attemptIsCancelled.join();
+                    return new Follower(peer(1));
+                },
+                1_000);
+
+        try (var client = new GroupClient(transport)) {
+            assertThrows(
+                    IOException.class,
+                    () -> caller.call(() -> client.submit(List.of(peer(1)), GroupClient.noChange())));
+
+            assertTrue(attemptIsCancelled.isDone());
         }
     }
 
