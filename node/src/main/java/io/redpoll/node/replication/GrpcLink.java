@@ -18,7 +18,10 @@ import io.redpoll.proto.rpc.StandbyRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -54,6 +57,9 @@ final class GrpcLink implements MasterLink, Follower.Transport {
 
     /// Used only by the event loop.
     private @Nullable Connections current;
+
+    /// They are cancelled at the end, because they would keep this link and its parsers in the heap.
+    private final Set<Future<?>> timers = ConcurrentHashMap.newKeySet();
 
     /// @param loop must not be shut down while links use it
     /// @param onRedisServer called if the leader turns out to need PSYNC; must not block
@@ -96,6 +102,7 @@ final class GrpcLink implements MasterLink, Follower.Transport {
             loop.execute(() -> {
                 follower.disconnect();
                 copy.close();
+                timers.forEach(timer -> timer.cancel(false));
                 ended.complete(null);
             });
         } catch (RejectedExecutionException closed) {
@@ -199,7 +206,8 @@ final class GrpcLink implements MasterLink, Follower.Transport {
 
     @Override
     public void schedule(Runnable task, long delayMs) {
-        loop.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+        timers.removeIf(Future::isDone);
+        timers.add(loop.schedule(task, delayMs, TimeUnit.MILLISECONDS));
     }
 
     private void runOnLoop(Runnable callback) {
