@@ -307,8 +307,9 @@ public final class ClientBudget {
         if (!hasRoom(0) || MemoryCeiling.PROCESS.isNear()) {
             closeLargest(buffersMax(ofAll()), true);
         }
-        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES)
-                && PlatformDependent.usedDirectMemory() > limits.clientBuffersMax()) {
+        // The data may have taken three quarters of the memory for buffers.
+        long bytesMax = limits.clientBuffersMax() / (MemoryCeiling.PROCESS.isExhausted() ? 4 : 1);
+        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES) && PlatformDependent.usedDirectMemory() > bytesMax) {
             closeAllWithBuffers();
         }
         if (MemoryCeiling.isFilledBySockets()) {
@@ -316,7 +317,7 @@ public final class ClientBudget {
         }
     }
 
-    /// One small buffer keeps a whole chunk of Netty's pool in memory, so the clients can cause far more than they
+    /// One small buffer keeps a whole page in memory, so the clients can cause far more than they
     /// hold. Which of them do is not known.
     private synchronized void closeAllWithBuffers() {
         for (var session : sessions.all()) {

@@ -137,6 +137,17 @@ public final class CommandMemory {
         }
     }
 
+    /// Checks that the data may grow a little, for a write that is allowed above `maxmemory`. Free memory does not
+    /// suffice for that, because a JVM that has just started will still grow.
+    ///
+    /// @throws CommandException if the data takes too much of the process's memory
+    public void requireRoomForData() {
+        require(0);
+        if (!call.mustRun() && !call.control().isBelowCeiling(0)) {
+            throw CommandException.OUT_OF_MEMORY;
+        }
+    }
+
     /// Like [#require(long)], for each element of a temporary result. A small result always fits.
     ///
     /// @param laterBytes what is needed to complete the result; not reserved, because that measures the process

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// A client's connection as commands see it: its user and its state.
@@ -70,6 +71,7 @@ public final class Session {
     private boolean mayEndReply;
     private boolean isReplyRefused;
     private int outputRefusals;
+    private LongPredicate roomWithoutClient = _ -> true;
 
     /// Offset in the reply buffer at which the reply of the current command begins, or [#NO_COMMAND].
     private int replyStart = NO_COMMAND;
@@ -210,8 +212,9 @@ public final class Session {
         var receiving = ofCaller();
         boolean takes = receiving.connection.takesReply(bytes)
                 && (receiving.caller != Caller.CLIENT
-                        || replyStart == NO_COMMAND
-                        || replyRoom.tryRenew(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES));
+                        ? roomWithoutClient.test(bytes)
+                        : replyStart == NO_COMMAND
+                                || replyRoom.tryRenew(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES));
         outputRefusals += takes ? 0 : 1;
         if (!takes && receiving == this) {
             closing();
@@ -238,6 +241,11 @@ public final class Session {
     /// For a script's session: makes the replies to its commands count towards the limits of the calling client.
     public void workFor(Session caller) {
         recipient = caller.ofClient();
+    }
+
+    /// For a script's session: sets the check for the size of a reply if a master or a file has called the script.
+    public void limitRepliesWithoutClient(LongPredicate hasRoom) {
+        roomWithoutClient = hasRoom;
     }
 
     /// A session without a client, which needs no login.

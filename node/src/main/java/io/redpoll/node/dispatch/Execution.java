@@ -133,8 +133,9 @@ final class Execution implements KeyChangeListener {
         if (call.command().has(Flag.GROWS) && keyspace.exceeds(groupCeilingBytes, 0) && !call.isFromServer()) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        if ((call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX)
-                || (call.command().mayAllocate && MemoryCeiling.PROCESS.isExhausted())) {
+        if (call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX) {
+            call.memory().requireRoomForData();
+        } else if (call.command().mayAllocate && MemoryCeiling.PROCESS.isExhausted()) {
             call.memory().require(0);
         }
         run(call, slot, start, length, nowMs);
@@ -167,7 +168,8 @@ final class Execution implements KeyChangeListener {
         int mark = session.reply().size();
         boolean isReplyLost = false;
         session.beginReply(!command.isWrite, mark);
-        boolean isResultIgnored = session.ignoresResults() && (command.isWrite || command.isRead);
+        boolean isResultIgnored =
+                session.ignoresResults() && (command.isWrite || command.isRead || command.group() == Group.SCRIPTING);
         if (isResultIgnored) {
             session.discardReply();
         }

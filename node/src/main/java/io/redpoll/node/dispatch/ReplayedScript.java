@@ -32,6 +32,11 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         call = new Call(control, access, () -> startedMs, session, Command.UNKNOWN);
         call.discardLongRecords();
         session.workFor(replay);
+        // The exception ends the load, so the command need not be completed.
+        session.limitRepliesWithoutClient(bytes -> {
+            access.requireUnswappedRoom(bytes);
+            return true;
+        });
     }
 
     /// Begins a script.

@@ -81,6 +81,7 @@ final class ScriptDispatcher implements ScriptCalls {
         this.access = access;
         this.held = held;
         session.scriptMayMove(() -> outerMayMove && mayRestart());
+        session.limitRepliesWithoutClient(access::tryReplicaRoom);
     }
 
     /// Begins a script. Its time is measured from now on. Either the locks of its declared keys or all locks are held.

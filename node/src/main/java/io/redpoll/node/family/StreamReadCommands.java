@@ -182,7 +182,18 @@ public final class StreamReadCommands implements Family {
             return from != null && from.isBefore(stream.content().last()) ? stream.lookupSteps() : 0;
         }
 
+        /// Only new entries become pending. A consumer can still read and acknowledge its earlier ones.
+        private void requireRoomForPending(Call call) {
+            for (int i = 0; i < streams && !noAck; i++) {
+                if (after[i] == null) {
+                    call.memory().requireRoomForData();
+                    return;
+                }
+            }
+        }
+
         void reserve(Call call) {
+            requireRoomForPending(call);
             long bytes = (long) streams * call.at(groupAt).length();
             bytes += (long) streams * call.at(groupAt + 1).length();
             for (int i = 0; i < streams; i++) {

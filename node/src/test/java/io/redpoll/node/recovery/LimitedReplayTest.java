@@ -159,6 +159,30 @@ class LimitedReplayTest {
         assertTrue(failure.toString().contains("does not fit into the memory limit"), failure.toString());
     }
 
+    @Test
+    void noEntryBecomesPendingFarAboveMaxmemory() throws IOException {
+        writeFile(Stream.of(
+                "XADD s 1 f v", "XGROUP CREATE s g 0", "XGROUP CREATECONSUMER s g c", "SETRANGE k 88000000 x"));
+
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            assertTrue(client.ask("XREADGROUP GROUP g c STREAMS s >").startsWith("-OOM"));
+            assertEquals(":1", client.ask("DEL k"));
+            Await.until(
+                    "it is read",
+                    () -> client.ask("XREADGROUP GROUP g c STREAMS s >").contains("1-0"));
+        }
+    }
+
+    @Test
+    void startFailsWithAMessageIfAReplyInAScriptDoesNotFit() throws IOException {
+        writeFile(Stream.of("SADD s " + "x".repeat(1_000_000), "EVAL redis.pcall('SRANDMEMBER','s',-500) 0"));
+
+        var error = assertThrows(IOException.class, () -> startMaster().close());
+
+        assertTrue(error.toString().contains("memory limit of the process: raise it"), error.toString());
+    }
+
     private void writeFile(Stream<String> commands) throws IOException {
         Files.writeString(
                 directory.resolve("appendonly.aof"),

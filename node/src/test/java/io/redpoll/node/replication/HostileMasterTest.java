@@ -221,6 +221,19 @@ class HostileMasterTest {
         }
     }
 
+    @Test
+    void resultOfAScriptIsDropped() throws Exception {
+        var script = "local s, t = string.rep('x', 1e6), {} for i = 1, 500 do t[i] = s end return t";
+        try (var redis = new FakeRedis();
+                var node = NodeProcess.limitedTo(256, directory, "--replicaof", "127.0.0.1 " + redis.port());
+                var client = new RespClient(node.port)) {
+            redis.nextLink().sendEmptyFile().send(command("EVAL", script, "0") + command("SET", "k", "v"));
+
+            Await.until("the next write is applied", () -> client.ask("GET k").equals("$v"));
+            assertTrue(node.peakMib() < 256, node.log());
+        }
+    }
+
     static List<String> streamsThatNeedLittleMemoryInRedis() {
         return List.of(
                 command("SETRANGE", "wa", "1000000", "x")
@@ -237,6 +250,8 @@ class HostileMasterTest {
                                 .mapToObj(i -> command("SETRANGE", "k" + i, "500000", "x"))
                                 .collect(Collectors.joining())
                         + command("EXEC"),
+                command("SADD", "s", "x".repeat(1_000_000))
+                        + command("EVAL", "redis.call('SRANDMEMBER', 's', -2000)", "0"),
                 command("MULTI") + command("INCR", "a").repeat(800_000),
                 command("MULTI") + command("SET", "a", "x".repeat(1_000_000)).repeat(150) + command("EXEC"));
     }
