@@ -371,7 +371,7 @@
                 <artifactId>maven-surefire-plugin</artifactId>
                 <version>${surefire.version}</version>
                 <configuration>
-                    <argLine>@{tests.agent} ${tests.jvm} -XX:+UseSerialGC -XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.noUnsafe=false -Dio.netty.allocator.disableThreadLocalMagazinesOnLowMemory=false</argLine>
+                    <argLine>@{tests.agent} ${tests.jvm} -XX:+UseSerialGC -XX:+UseCompactObjectHeaders --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dio.netty.noUnsafe=false -Dio.netty.allocator.type=unpooled</argLine>
                     <systemPropertyVariables>
                         <skipped.tests>${skipped.tests}</skipped.tests>
                     </systemPropertyVariables>

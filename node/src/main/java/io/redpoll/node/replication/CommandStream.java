@@ -44,7 +44,7 @@ final class CommandStream implements Runnable {
     private static final Logger LOG = Logger.getLogger(CommandStream.class.getName());
     private static final int BATCH_BYTES = 128 << 10;
 
-    /// Under a memory limit, pieces are too large for the pool, which would keep their memory.
+    /// Under a memory limit, pieces are so large that the C library gives their memory back at once.
     private static final int PIECE_BYTES = MemoryCeiling.LIMIT_BYTES == 0 ? 64 << 10 : 1 << 20;
 
     private static final int LARGE_BYTES = 1 << 20;

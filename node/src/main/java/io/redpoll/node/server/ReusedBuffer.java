@@ -7,7 +7,7 @@ import io.netty.util.concurrent.FastThreadLocal;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A direct buffer that the connections of one event loop use in turn, because even a pooled allocation takes a good
+/// A direct buffer that the connections of one event loop use in turn, because an allocation takes a good
 /// part of the time of a command. If a connection has kept the buffer or made it too large, a new one takes its place.
 final class ReusedBuffer {
     /// Netty removes these variables when an event loop ends. A sentinel gets a new loop for each change of its

@@ -21,7 +21,7 @@ class SlotMigrationsTest {
     /// The slot of `{k}`.
     private static final int SLOT = 7629;
 
-    /// More than the pools of buffers keep after a transfer.
+    /// More than the reused buffers take after a transfer.
     private static final int LARGE_BYTES = 64 << 20;
 
     private static final String IN_DOUBT = "-CLUSTERDOWN The sentinels have not confirmed who owns a migrating slot";

@@ -316,8 +316,6 @@ class LongScriptTest {
         }
     }
 
-    /// A queue of this size is not pooled. The pools keep a varying number of free chunks, so they are not
-    /// counted.
     private static void assertRefusedTransactionsAreFreed(RespClient client) throws IOException {
         var unpooled = UnpooledByteBufAllocator.DEFAULT.metric();
         long before = unpooled.usedDirectMemory();

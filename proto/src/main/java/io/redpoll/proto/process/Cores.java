@@ -5,10 +5,6 @@ package io.redpoll.proto.process;
 public final class Cores {
     private static final long BYTES_FOR_CORE = 128 << 20;
 
-    /// Below this memory limit, gRPC's pool of buffers has chunks of 256 KB instead of 2 MB. It never frees the
-    /// last chunk of an arena, or one of which a thread caches a buffer.
-    private static final long SMALL_LIMIT_BYTES = 512 << 20;
-
     /// Each event loop keeps up to 2 MB of the heap that is not charged.
     private static final int THREADS_OF_HEAP =
             Math.clamp(Runtime.getRuntime().maxMemory() / (8 << 20), 1, Integer.MAX_VALUE);
@@ -23,15 +19,12 @@ public final class Cores {
 
     private Cores() {}
 
-    /// Sizes the pools of buffers and of carrier threads for the [#USABLE] cores, unless an option of the JVM does.
-    /// Must be called before the first use of Netty and of virtual threads.
+    /// Sizes the pools of event loops and carrier threads for the [#USABLE] cores, unless an option of the JVM
+    /// does. Must be called before the first use of Netty and of virtual threads.
     public static void limitPools() {
         var options = System.getProperties();
         options.putIfAbsent("io.netty.availableProcessors", Integer.toString(USABLE));
         options.putIfAbsent("jdk.virtualThreadScheduler.parallelism", Integer.toString(Math.max(2, USABLE)));
-        if (MemoryCeiling.LIMIT_BYTES > 0 && MemoryCeiling.LIMIT_BYTES < SMALL_LIMIT_BYTES) {
-            options.putIfAbsent("io.netty.allocator.maxOrder", "5");
-        }
     }
 
     private static int usable(int available) {
