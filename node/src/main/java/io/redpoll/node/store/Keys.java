@@ -25,6 +25,7 @@ public final class Keys {
     private final Scan scan;
     private final KeyspaceConfig config;
     private final ElementIterator elements = new ElementIterator();
+    private final Snapshot.Views views = new Snapshot.Views();
 
     Keys(Access access, KeyTable table, SlabCache cache, Keyspace keyspace, KeyspaceConfig config) {
         this.access = access;
@@ -111,7 +112,7 @@ public final class Keys {
     public void show(Slice key, SnapshotSink sink) {
         long record = peek(key);
         if (record != 0) {
-            Snapshot.show(access.database(), record, new Slice(), new Slice(), new ElementIterator(), sink);
+            Snapshot.show(access.database(), record, views, sink);
         }
     }
 
@@ -403,7 +404,7 @@ public final class Keys {
     /// @param position 0 for the first call, then the result of the previous call
     /// @return the position for the next call; 0 if there are no more keys
     public long show(int slot, long position, SnapshotSink sink) {
-        return Snapshot.show(table, slot, position, sink);
+        return Snapshot.show(table, slot, position, views, sink);
     }
 
     /// Number of keys in a slot, including expired ones that are not removed yet.

@@ -313,10 +313,11 @@ public final class Snapshot {
 
     /// Passes a whole database to a sink. All slots are locked.
     static void show(KeyTable table, SnapshotSink sink, Runnable between) {
+        var views = new Views();
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             long position = 0;
             do {
-                position = show(table, slot, position, sink);
+                position = show(table, slot, position, views, sink);
                 between.run();
             } while (position != 0);
         }
@@ -325,32 +326,23 @@ public final class Snapshot {
     /// Passes one segment of a locked slot to a sink.
     ///
     /// @return the position of the next segment; 0 if it was the last
-    static long show(KeyTable table, int slot, long position, SnapshotSink sink) {
+    static long show(KeyTable table, int slot, long position, Views views, SnapshotSink sink) {
         long word = table.segmentAt(slot, position);
         if (word == 0) {
             return 0;
         }
-        show(table.database().number, word, sink);
+        Segment.forEach(word, record -> show(table.database().number, record, views, sink));
         return Segment.end(word);
     }
 
-    private static void show(int database, long word, SnapshotSink sink) {
-        var views = new Views();
-        Segment.forEach(word, record -> show(database, record, views, sink));
-    }
-
-    private static void show(int database, long record, Views views, SnapshotSink sink) {
-        show(database, record, views.key, views.value, views.elements, sink);
-    }
-
     /// Passes one record to a sink, using the caller's views.
-    static void show(int database, long record, Slice key, Slice value, ElementIterator elements, SnapshotSink sink) {
-        KeyRecord.key(record, key);
+    static void show(int database, long record, Views views, SnapshotSink sink) {
+        var key = KeyRecord.key(record, views.key);
         int mark = KeyRecord.clock(record);
         if (KeyRecord.isString(record)) {
-            sink.string(database, key, KeyRecord.value(record, value), KeyRecord.expiresAt(record), mark);
+            sink.string(database, key, KeyRecord.value(record, views.value), KeyRecord.expiresAt(record), mark);
         } else {
-            elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record));
+            var elements = views.elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record));
             sink.elements(database, key, elements, KeyRecord.expiresAt(record), mark);
         }
     }
