@@ -62,7 +62,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private static final int POSTPONED_BYTES_MAX = 2 << 20;
 
     /// The approximate heap of one postponed read, which with TLS may be a record of one byte.
-    private static final int POSTPONED_READ_BYTES = 200;
+    private static final int POSTPONED_READ_BYTES = 300;
 
     private static final int NAME_BYTES_LOGGED_MAX = 100;
 

@@ -23,8 +23,8 @@ final class InboundFrames extends ChannelDuplexHandler {
     private static final int HEADER_BYTES = 9;
     private static final int FRAME_BYTES_MAX = HEADER_BYTES + (16 << 10);
 
-    /// The heap of the objects around a buffer that waits in a queue.
-    static final int BUFFER_OVERHEAD_BYTES = 256;
+    /// The heap of the objects around a buffer that waits in a queue. Half of it is for the buffer itself.
+    static final int BUFFER_OVERHEAD_BYTES = 352;
 
     /// Frames up to this size are on the heap, which is faster to allocate.
     private static final int HEAP_FRAME_BYTES_MAX = 128;

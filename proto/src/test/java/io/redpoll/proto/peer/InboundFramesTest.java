@@ -104,7 +104,7 @@ class InboundFramesTest {
     @Test
     void queuesStayChargedAfterTheyHaveGrown() {
         long before = HeapBudget.PEERS.usedBytes();
-        var usage = new PeerMemory(4 << 20).open(true, () -> {});
+        var usage = new PeerMemory(8 << 20).open(true, () -> {});
 
         usage.charge(9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
         usage.charge(-9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
