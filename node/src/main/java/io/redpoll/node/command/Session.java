@@ -211,15 +211,16 @@ public final class Session {
         }
         var receiving = ofCaller();
         boolean takes = receiving.connection.takesReply(bytes)
-                && (receiving.caller != Caller.CLIENT
-                        ? roomWithoutClient.test(bytes)
-                        : replyStart == NO_COMMAND
-                                || replyRoom.tryRenew(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES));
+                && (receiving.caller == Caller.CLIENT ? tryReserveReply(bytes) : roomWithoutClient.test(bytes));
         outputRefusals += takes ? 0 : 1;
         if (!takes && receiving == this) {
             closing();
         }
         return takes;
+    }
+
+    private boolean tryReserveReply(long bytes) {
+        return replyStart == NO_COMMAND || replyRoom.tryRenew(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES);
     }
 
     /// How often a client was closed because a reply of this session exceeded its limits.
