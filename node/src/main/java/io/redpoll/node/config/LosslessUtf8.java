@@ -15,7 +15,7 @@ public final class LosslessUtf8 {
 
     public static String decode(byte[] bytes) {
         if (Utf8.isWellFormed(bytes)) {
-            return new String(bytes, UTF_8); // takes a third of the heap
+            return new String(bytes, UTF_8); // needs no buffer of characters
         }
         var in = ByteBuffer.wrap(bytes);
         var out = CharBuffer.allocate(bytes.length);
