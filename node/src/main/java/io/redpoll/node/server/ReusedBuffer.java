@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// A direct buffer that the connections of one event loop use in turn, because an allocation takes a good
-/// part of the time of a command. If a connection has kept the buffer or made it too large, a new one takes its place.
+/// part of the time of a command. If a connection has kept the buffer, a new one takes its place.
 final class ReusedBuffer {
     /// Netty removes these variables when an event loop ends. A sentinel gets a new loop for each change of its
     /// group.
@@ -28,6 +28,7 @@ final class ReusedBuffer {
     private final int capacityMax;
     private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
 
+    /// @param capacityMax limits what stays allocated between uses, for which no client is charged
     ReusedBuffer(int capacity, int capacityMax) {
         this.capacityMax = capacityMax;
         this.capacity = capacity;
@@ -36,9 +37,9 @@ final class ReusedBuffer {
 
     /// Returns an empty buffer, which the caller must release.
     ByteBuf lend(ByteBufAllocator allocator) {
-        if (buffer.capacity() < capacity || buffer.capacity() > capacityMax || buffer.refCnt() > 1) {
+        if (buffer.capacity() < capacity || buffer.refCnt() > 1) {
             release();
-            buffer = allocator.directBuffer(capacity);
+            buffer = allocator.directBuffer(capacity, capacityMax);
         }
         return buffer.clear().retain();
     }

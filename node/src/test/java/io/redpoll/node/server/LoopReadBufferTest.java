@@ -15,6 +15,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.redpoll.proto.bytes.GrowingBuffers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -68,6 +69,18 @@ class LoopReadBufferTest {
         loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
 
         assertEquals(0, allocator.metric().usedDirectMemory());
+    }
+
+    @Test
+    void reusedBufferDoesNotKeepTheMemoryOfALargeReply() {
+        var allocator = new UnpooledByteBufAllocator(true);
+        var lent = new ReusedBuffer(100, 1_000).lend(allocator).writeInt(7);
+
+        var grown = GrowingBuffers.makeRoom(lent, 500_000);
+
+        assertEquals(7, grown.readInt());
+        grown.release();
+        assertEquals(100, allocator.metric().usedDirectMemory());
     }
 
     private static final class BytesOfEachEvent extends SimpleChannelInboundHandler<ByteBuf> {

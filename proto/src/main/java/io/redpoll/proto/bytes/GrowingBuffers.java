@@ -2,19 +2,15 @@ package io.redpoll.proto.bytes;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.proto.process.MemoryCeiling;
 
 /// Direct buffers that grow while they are filled.
 ///
-/// A pooled buffer is copied each time that it grows, which takes an event loop 50 ms for 16 MB. Large buffers are
-/// therefore not taken from a pool: the system's allocator enlarges them by moving their pages instead of their bytes.
-///
 /// The [MemoryCeiling] sees only resident pages, and owners ask it only when their buffer grows. So under a memory
 /// limit, a large buffer grows in small steps, and all of it is resident from the start.
 public final class GrowingBuffers {
-    /// From this size on, buffers are not pooled. `bin/launch` tells the system's allocator to use whole pages from the
-    /// same size on (`MALLOC_MMAP_THRESHOLD_`).
+    /// From this size on, the C library enlarges a buffer by moving its pages instead of its bytes
+    /// (`MALLOC_MMAP_THRESHOLD_` in `bin/launch`).
     private static final int LARGE_BYTES = 1 << 20;
 
     private static final boolean IS_LIMITED = MemoryCeiling.LIMIT_BYTES > 0;
@@ -27,17 +23,13 @@ public final class GrowingBuffers {
 
     private GrowingBuffers() {}
 
-    /// Allocates a buffer.
-    ///
-    /// @param pool the allocator to use if the buffer is small
-    public static ByteBuf allocate(ByteBufAllocator pool, int capacity) {
-        return capacity < LARGE_BYTES
-                ? pool.directBuffer(capacity)
-                : populate(UnpooledByteBufAllocator.DEFAULT.directBuffer(capacity), 0);
+    public static ByteBuf allocate(ByteBufAllocator allocator, int capacity) {
+        return populate(allocator.directBuffer(capacity), 0);
     }
 
     /// Makes room for `bytes` more bytes after the writer index, and keeps those between the reader and the writer
-    /// index. A small buffer doubles, and a large one grows by up to half its size.
+    /// index. A small buffer doubles, and a large one grows by up to half its size. Above its `maxCapacity`, it is
+    /// replaced.
     ///
     /// @return the buffer to use from now on; if it is another one, the given one was released
     /// @throws BufferTooLongException before anything has changed
@@ -62,10 +54,7 @@ public final class GrowingBuffers {
     }
 
     private static ByteBuf enlarge(ByteBuf buffer, int capacity) {
-        if (capacity < LARGE_BYTES) {
-            return buffer.capacity(capacity);
-        }
-        if (buffer.alloc() == UnpooledByteBufAllocator.DEFAULT) {
+        if (capacity <= buffer.maxCapacity()) {
             int before = buffer.capacity();
             return populate(buffer.capacity(capacity), before);
         }
@@ -74,9 +63,12 @@ public final class GrowingBuffers {
         return larger;
     }
 
-    /// Makes the unused pages from an index on resident.
+    /// Makes the unused pages of a large buffer resident, from an index on.
     private static ByteBuf populate(ByteBuf buffer, int from) {
-        for (long at = from; IS_LIMITED && at < buffer.capacity(); at += PAGE_BYTES) {
+        if (!IS_LIMITED || buffer.capacity() < LARGE_BYTES) {
+            return buffer;
+        }
+        for (long at = from; at < buffer.capacity(); at += PAGE_BYTES) {
             buffer.setByte((int) at, 0);
         }
         return buffer;
