@@ -1,5 +1,7 @@
 package io.redpoll.node.config;
 
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -77,9 +79,21 @@ public final class NodeDirectives {
         if (config.get(ClusterConfig.CLUSTER_ENABLED) && port == 0 && !TlsConfig.isBetweenServers(config)) {
             throw new ConfigException("port", "a node of a cluster needs port or tls-cluster yes");
         }
-        int tlsPort = config.get(TlsConfig.TLS_PORT);
-        if (port != 0 && port == tlsPort) {
-            throw new ConfigException("tls-port", "port and tls-port are the same");
+        requireDistinctPorts(config);
+    }
+
+    private static void requireDistinctPorts(Config config) throws ConfigException {
+        var settings = new ArrayList<>(List.of(ServerConfig.PORT, TlsConfig.TLS_PORT));
+        if (config.get(ClusterConfig.CLUSTER_ENABLED)) {
+            settings.addAll(List.of(ExternalAccessConfig.PORT, ExternalAccessConfig.TLS_PORT));
+        }
+        var namesByPort = new HashMap<Integer, String>();
+        for (var setting : settings) {
+            int port = config.get(setting);
+            var other = namesByPort.put(port, setting.name());
+            if (port != 0 && other != null) {
+                throw new ConfigException(setting.name(), other + " and " + setting.name() + " are the same");
+            }
         }
     }
 

@@ -258,6 +258,14 @@ class ConfigTest {
         assertEquals(10, keyspace.samples());
     }
 
+    @Test
+    void externalPortMustDifferFromTheOthers() {
+        var error = assertThrows(
+                ConfigFileException.class, () -> read("cluster-enabled yes", "cluster-external-port 6379"));
+
+        assertTrue(error.report().contains("port and cluster-external-port are the same"), error::report);
+    }
+
     static Config read(String... lines) throws ConfigFileException {
         var arguments = new ArrayList<String>();
         for (var line : lines) {
