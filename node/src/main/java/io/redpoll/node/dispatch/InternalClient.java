@@ -125,6 +125,11 @@ public final class InternalClient implements AutoCloseable {
 
     /// The first error among replies; empty if there is none.
     public static String firstError(RespWriter replies) {
+        return firstError(replies, _ -> false);
+    }
+
+    /// Like [#firstError(RespWriter)], without the errors that the caller expects.
+    public static String firstError(RespWriter replies, Predicate<String> isExpected) {
         var text = new Slice().point(replies.address(), replies.size());
         for (int at = 0; at < text.length(); ) {
             int end = at;
@@ -132,7 +137,7 @@ public final class InternalClient implements AutoCloseable {
                 end++;
             }
             var line = new Slice().point(text.address() + at + 1, end - at - 1);
-            if (text.at(at) == '-') {
+            if (text.at(at) == '-' && !isExpected.test(line.toString())) {
                 return line.toString();
             }
             boolean isBulk = text.at(at) == '$' && line.toLong() >= 0;

@@ -74,8 +74,9 @@ final class Populate {
 
     /// Stops at the first error, except for keys that belong to another node.
     private static void runBatch(InternalClient client, int database) throws InterruptedException {
-        var error = InternalClient.firstError(client.ask(database));
-        if (!error.isEmpty() && !error.startsWith("MOVED ") && !error.startsWith("ASK ")) {
+        var error = InternalClient.firstError(
+                client.ask(database), text -> text.startsWith("MOVED ") || text.startsWith("ASK "));
+        if (!error.isEmpty()) {
             throw new CommandException(error);
         }
     }
