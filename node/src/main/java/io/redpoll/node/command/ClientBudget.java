@@ -39,6 +39,12 @@ public final class ClientBudget {
     /// How many connections fit into the heap, if a tenth is left for what they keep.
     public static final int CONNECTIONS_MAX = (int) (HEAP_BYTES_MAX / 10 * 9 / SESSION_BYTES);
 
+    /// A busy connection keeps a few KB of heap without a charge. The heap's reserve has room for this many.
+    private static final int CONNECTIONS_IN_RESERVE_MAX = 1_000;
+
+    /// The approximate heap memory of a buffer in a queue, however small the buffer is.
+    private static final int BUFFER_HEAP_BYTES = 256;
+
     /// How much the buffers of all clients may grow between two checks.
     private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
@@ -72,6 +78,11 @@ public final class ClientBudget {
         /// The limit for heap memory, in bytes.
         default long clientHeapMax() {
             return HEAP_BYTES_MAX;
+        }
+
+        /// See [MeasuredHeap#pollExhaustion()].
+        default boolean pollHeapExhaustion() {
+            return MeasuredHeap.pollExhaustion();
         }
 
         /// The limit for buffer memory, in bytes.
@@ -242,7 +253,7 @@ public final class ClientBudget {
 
     /// Notes that a connection keeps more bytes of requests or replies. May close any client, also this one.
     public void buffersGrew(Session session, long bytes) {
-        if (uncheckedBytes.addAndGet(bytes) > UNCHECKED_BYTES_MAX) {
+        if (uncheckedBytes.addAndGet(BUFFER_HEAP_BYTES + bytes) > UNCHECKED_BYTES_MAX) {
             uncheckedBytes.set(0);
             enforceBufferLimit();
         }
@@ -314,6 +325,21 @@ public final class ClientBudget {
         }
         if (MemoryCeiling.isFilledBySockets()) {
             resetFullestSockets();
+        }
+        if (sessions.count() > CONNECTIONS_IN_RESERVE_MAX) {
+            closeIfHeapIsExhausted();
+        }
+    }
+
+    /// Closes the eighth of the clients that hold most. Small buffers cost too little each to charge their
+    /// objects.
+    private synchronized void closeIfHeapIsExhausted() {
+        if (limits.pollHeapExhaustion()) {
+            sessions.all().stream()
+                    .map(session -> new Holder(session, counted(session)))
+                    .sorted(Comparator.comparingLong(Holder::bytes).reversed())
+                    .limit(sessions.count() / 8)
+                    .forEach(this::close);
         }
     }
 

@@ -11,10 +11,12 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.proto.resp.RespWriter;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ClientBudgetTest {
@@ -28,7 +30,14 @@ class ClientBudgetTest {
     /// Bytes of unfinished requests, by client.
     private final Map<String, Long> received = new HashMap<>();
 
+    private boolean isHeapExhausted;
+
     private final Sessions sessions = new Sessions(new ClientBudget.Limits() {
+        @Override
+        public boolean pollHeapExhaustion() {
+            return isHeapExhausted;
+        }
+
         @Override
         public long clientHeapMax() {
             return HEAP_BYTES_MAX;
@@ -162,5 +171,19 @@ class ClientBudgetTest {
             copies.incrementAndGet();
             out.writeZero(bytes());
         }
+    }
+
+    @Test
+    void exhaustedHeapClosesTheLargestOfManyClients() {
+        isHeapExhausted = true;
+        IntStream.range(0, 1_000).forEach(_ -> client("idle"));
+        sessions.budget().enforce();
+        assertEquals(List.of(), closed);
+
+        received.put("busy", 10L);
+        IntStream.range(0, 600).forEach(_ -> client("busy"));
+        sessions.budget().enforce();
+
+        assertEquals(Collections.nCopies(200, "busy"), closed);
     }
 }

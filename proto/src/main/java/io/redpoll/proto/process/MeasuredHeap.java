@@ -36,6 +36,7 @@ public final class MeasuredHeap {
 
     private static final PausingCheck STEPS = new PausingCheck();
     private static final PausingCheck SAMPLES = new PausingCheck();
+    private static final PausingCheck POLLS = new PausingCheck();
 
     private static volatile boolean isExhausted;
 
@@ -55,6 +56,12 @@ public final class MeasuredHeap {
         return !isExhausted;
     }
 
+    /// Whether memory that nobody is charged for has nearly filled the heap. After true, it returns false for a
+    /// while, so that the caller's reaction can take effect.
+    public static boolean pollExhaustion() {
+        return !POLLS.isPaused() && !POLLS.usesAtMost(EXHAUSTED_BYTES);
+    }
+
     /// Whether the heap can take this many more bytes for a moment, although nobody is charged for them.
     public static boolean allowsTemporary(long newBytes) {
         long bytesMax = EXHAUSTED_BYTES - newBytes;
@@ -65,8 +72,12 @@ public final class MeasuredHeap {
     private static final class PausingCheck {
         private volatile long refusedAtNs = System.nanoTime() - PAUSE_NS;
 
+        boolean isPaused() {
+            return System.nanoTime() - refusedAtNs < PAUSE_NS;
+        }
+
         boolean usesAtMost(long bytes) {
-            if (System.nanoTime() - refusedAtNs < PAUSE_NS) {
+            if (isPaused()) {
                 return usedBytes() <= bytes;
             }
             boolean fits = MeasuredHeap.usesAtMost(bytes);
