@@ -42,6 +42,9 @@ public final class Channels {
     /// The approximate heap memory of one subscription, without the bytes of the name.
     private static final int SUBSCRIPTION_HEAP_BYTES = 800;
 
+    /// The same for a [Subscriber], which stays after its last subscription.
+    private static final int SUBSCRIBER_HEAP_BYTES = 700;
+
     /// The budget for matching one message against all patterns, in compared bytes. Once it is used up, each
     /// further pattern may [backtrack][Glob] over only [#REPEATED_BYTES_MAX] bytes. That is enough for any pattern
     /// that was not designed to be slow.
@@ -265,7 +268,7 @@ public final class Channels {
                 && !listeners(kind).containsKey(name)) {
             throw CommandException.error("all patterns together may have only " + patternBytesMax + " bytes");
         }
-        var subscriber = subscriberOfSession.computeIfAbsent(session, this::begin);
+        var subscriber = Objects.requireNonNullElseGet(subscriberOfSession.get(session), () -> begin(session));
         if (!subscriber.to(kind).contains(name)) {
             session.hold(heapBytes(name));
             subscriber.to(kind).add(name);
@@ -291,8 +294,11 @@ public final class Channels {
     }
 
     private Subscriber begin(Session session) {
+        session.hold(SUBSCRIBER_HEAP_BYTES);
         session.atEnd(this, () -> unsubscribeAll(session));
-        return new Subscriber(session, unsentBytesMax);
+        var subscriber = new Subscriber(session, unsentBytesMax);
+        subscriberOfSession.put(session, subscriber);
+        return subscriber;
     }
 
     /// Removes a subscription, if it exists. On the session's event loop.
@@ -353,6 +359,7 @@ public final class Channels {
             }
             subscriber.to(kind).clear();
         }
+        session.hold(-SUBSCRIBER_HEAP_BYTES);
         subscriber.count();
     }
 

@@ -98,7 +98,12 @@ public final class SyncCommands implements Family {
             var value = call.at(i + 1);
             switch (Ascii.toLowerCase(call.at(i).toString())) {
                 case "listening-port" -> introduction.port((int) call.longAt(i + 1));
-                case "ip-address" -> introduction.host(host(value));
+                case "ip-address" -> {
+                    var host = host(value);
+                    call.session()
+                            .hold(2L * (host.length() - introduction.host().length()));
+                    introduction.host(host);
+                }
                 case "capa" -> introduction.capability(value.toString());
                 case "rdb-only" -> introduction.wantsOnlyFile(zeroOrOne(call, i + 1));
                 case "rdb-filter-only" -> filter(introduction, value.toString());
