@@ -70,6 +70,8 @@ public final class CommandMemory {
                 requireShortKeys();
             }
             reserve(call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : (COPIES_OF_A_WRITE - 1) * bytes);
+        } else if (!call.command().has(Flag.FAST)) {
+            MemoryCeiling.poll();
         }
     }
 

@@ -2,6 +2,7 @@ package io.redpoll.node.command;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.MemoryReservation;
 import java.util.Queue;
@@ -161,7 +162,7 @@ public final class Mailbox {
     private void drain(Consumer<ByteBuf> receiver) {
         hasSummary.set(false); // before the summary is taken: what changes from now on needs another
         for (var next = take(); next != null; next = take()) {
-            var chunk = ByteBufAllocator.DEFAULT.directBuffer(Math.min(next.bytes(), CHUNK_BYTES));
+            var chunk = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, Math.min(next.bytes(), CHUNK_BYTES));
             boolean fits;
             do {
                 fits = tryWrite(next, chunk);

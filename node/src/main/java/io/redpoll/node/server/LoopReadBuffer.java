@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
+import io.redpoll.proto.process.MemoryCeiling;
 
 /// Lets all connections of an event loop share one read buffer: the requests of each read are run before the next read
 /// begins, and incomplete ones are copied. Allocating 64 KiB for each read would take longer than running a command.
@@ -67,6 +68,7 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
                     hasPeerClosed = true;
                     return Unpooled.EMPTY_BUFFER;
                 }
+                MemoryCeiling.poll();
                 return (isLarge ? LARGE_OF_LOOP : OF_LOOP).get().lend(allocator);
             }
 

@@ -2,9 +2,9 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.Evacuation;
-import io.redpoll.node.memory.NativeHeap;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.NativeHeap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;

@@ -24,6 +24,7 @@ public final class GrowingBuffers {
     private GrowingBuffers() {}
 
     public static ByteBuf allocate(ByteBufAllocator allocator, int capacity) {
+        MemoryCeiling.poll();
         return populate(allocator.directBuffer(capacity), 0);
     }
 
@@ -55,6 +56,7 @@ public final class GrowingBuffers {
 
     private static ByteBuf enlarge(ByteBuf buffer, int capacity) {
         if (capacity <= buffer.maxCapacity()) {
+            MemoryCeiling.poll();
             int before = buffer.capacity();
             return populate(buffer.capacity(capacity), before);
         }

@@ -3,6 +3,7 @@ package io.redpoll.proto.process;
 import io.redpoll.proto.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /// The most memory that the process may use, and how much of that is left.
@@ -20,7 +21,8 @@ public final class MemoryCeiling {
     private static final CommittedMemory COMMITTED =
             new CommittedMemory(LIMIT_BYTES, System.getProperty("redpoll.memory-stat"));
 
-    public static final MemoryCeiling PROCESS = new MemoryCeiling(LIMIT_BYTES, COMMITTED, MonotonicClock.SYSTEM);
+    public static final MemoryCeiling PROCESS =
+            new MemoryCeiling(LIMIT_BYTES, COMMITTED, NativeHeap::trim, MonotonicClock.SYSTEM);
 
     /// The [#roomBytes()] of a process without a limit. Sums with it do not overflow.
     private static final long UNLIMITED = Long.MAX_VALUE / 4;
@@ -28,6 +30,9 @@ public final class MemoryCeiling {
     /// The distance from the limit: for the program's files, the kernel, and growth between two measurements. It
     /// shrinks below 256 MiB, because the JVM alone nearly fills 128 MiB.
     private static final long MARGIN_BYTES = 32L << 20;
+
+    /// Above the ceiling, the process is trimmed each time that it has grown by this much.
+    private static final long TRIM_STEP_BYTES = 2 << 20;
 
     /// More than a core can fill.
     private static final int FILLED_BYTES_PER_NS = 4;
@@ -37,9 +42,11 @@ public final class MemoryCeiling {
 
     private final int cores = Runtime.getRuntime().availableProcessors();
     private final LongSupplier usedBytes;
+    private final BooleanSupplier trim;
     private final MonotonicClock clock;
     private LongSupplier limitBytes;
     private long promisedBytes;
+    private long leastBytesSinceTrim;
     private volatile long bytes;
     private volatile long roomBytes;
     private volatile long validUntilNs;
@@ -48,6 +55,12 @@ public final class MemoryCeiling {
     /// @param limitBytes 0 for none
     /// @param usedBytes measures the process; called by one thread at a time
     public MemoryCeiling(long limitBytes, LongSupplier usedBytes, MonotonicClock clock) {
+        this(limitBytes, usedBytes, () -> false, clock);
+    }
+
+    /// @param trim see [NativeHeap#trim()]
+    MemoryCeiling(long limitBytes, LongSupplier usedBytes, BooleanSupplier trim, MonotonicClock clock) {
+        this.trim = trim;
         this.limitBytes = () -> limitBytes;
         this.bytes = below(limitBytes);
         this.usedBytes = usedBytes;
@@ -80,6 +93,14 @@ public final class MemoryCeiling {
     /// By how much the process would be above its ceiling if all of the heap were resident; 0 if it would not.
     static long missingHeapBytes() {
         return LIMIT_BYTES == 0 ? 0 : Math.max(0, -PROCESS.roomBytes() + COMMITTED.lentHeapBytes());
+    }
+
+    /// Lets a container's process measure and trim itself in time. Code that allocates and frees buffers without a
+    /// check must call it, because each buffer may get other pages of the [NativeHeap], and these stay resident.
+    public static void poll() {
+        if (LIMIT_BYTES > 0) {
+            PROCESS.roomBytes();
+        }
     }
 
     /// The ceiling; 0 if there is none.
@@ -152,10 +173,20 @@ public final class MemoryCeiling {
 
     private synchronized long measure() {
         long ceiling = below(limitBytes.getAsLong());
-        long room = ceiling == 0 ? UNLIMITED : ceiling - usedBytes.getAsLong() - promisedBytes;
+        long room = ceiling == 0 ? UNLIMITED : ceiling - trimmedBytes(ceiling) - promisedBytes;
         roomBytes = room;
         bytes = ceiling;
         validUntilNs = clock.nowNs() + Math.clamp(room / FILLED_BYTES_PER_NS / cores, INTERVAL_NS_MIN, INTERVAL_NS_MAX);
         return room;
+    }
+
+    private long trimmedBytes(long ceiling) {
+        long used = usedBytes.getAsLong();
+        leastBytesSinceTrim = Math.min(leastBytesSinceTrim, used);
+        if (used <= ceiling || used < leastBytesSinceTrim + TRIM_STEP_BYTES) {
+            return used;
+        }
+        leastBytesSinceTrim = trim.getAsBoolean() ? usedBytes.getAsLong() : used;
+        return leastBytesSinceTrim;
     }
 }

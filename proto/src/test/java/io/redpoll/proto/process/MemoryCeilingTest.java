@@ -11,7 +11,10 @@ class MemoryCeilingTest {
 
     private long usedBytes;
     private long nowNs;
-    private final MemoryCeiling ceiling = new MemoryCeiling(256 * MIB, () -> usedBytes, () -> nowNs);
+    private long freedBytes;
+    private int trimCount;
+    private final MemoryCeiling ceiling =
+            new MemoryCeiling(256 * MIB, () -> usedBytes + freedBytes, this::trim, () -> nowNs);
 
     @Test
     void reservedMemoryIsNotGrantedTwice() {
@@ -50,5 +53,33 @@ class MemoryCeilingTest {
 
         assertTrue(unlimited.tryReserve(1L << 50));
         assertFalse(unlimited.isNear());
+    }
+
+    @Test
+    void freedMemoryIsReturnedAtTheCeiling() {
+        usedBytes = ceiling.bytes() - 10 * MIB;
+
+        for (int i = 0; i < 100; i++) {
+            freedBytes += MIB;
+            assertTrue(ceiling.tryReserve(0));
+        }
+
+        assertEquals(9, trimCount);
+    }
+
+    @Test
+    void processThatDoesNotGrowIsTrimmedOnce() {
+        usedBytes = ceiling.bytes() + MIB;
+
+        assertFalse(ceiling.tryReserve(1));
+        assertFalse(ceiling.tryReserve(1));
+
+        assertEquals(1, trimCount);
+    }
+
+    private boolean trim() {
+        freedBytes = 0;
+        trimCount++;
+        return true;
     }
 }

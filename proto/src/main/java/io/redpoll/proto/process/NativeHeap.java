@@ -1,4 +1,4 @@
-package io.redpoll.node.memory;
+package io.redpoll.proto.process;
 
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -12,18 +12,18 @@ public final class NativeHeap {
     private static final @Nullable MethodHandle MALLOC_TRIM = Linker.nativeLinker()
             .defaultLookup()
             .find("malloc_trim")
-            .map(function ->
-                    Linker.nativeLinker().downcallHandle(function, FunctionDescriptor.ofVoid(ValueLayout.JAVA_LONG)))
+            .map(function -> Linker.nativeLinker()
+                    .downcallHandle(function, FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG)))
             .orElse(null);
 
     private NativeHeap() {}
 
     /// Returns its free pages to the system, which the JVM does only every few seconds. May take milliseconds.
-    public static void trim() {
+    ///
+    /// @return false if there were none
+    public static boolean trim() {
         try {
-            if (MALLOC_TRIM != null) {
-                MALLOC_TRIM.invokeExact(0L);
-            }
+            return MALLOC_TRIM != null && (int) MALLOC_TRIM.invokeExact(0L) != 0;
         } catch (Throwable e) {
             throw new AssertionError("malloc_trim", e);
         }
