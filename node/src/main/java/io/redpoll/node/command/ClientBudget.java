@@ -54,6 +54,9 @@ public final class ClientBudget {
     /// So far above the ceiling, there is no time to wait until other event loops have closed their clients.
     static final int EMERGENCY_BYTES = 4 << 20;
 
+    /// The margin above the ceiling has room for the partly used pages of this many clients' buffers.
+    private static final int HOLDERS_IN_MARGIN_MAX = 128;
+
     /// Memory that a replica may use without being counted, in addition to its output, which has its own
     /// limits. Replicas need little else.
     private static final int REPLICA_BYTES_MAX = 1 << 20;
@@ -318,10 +321,8 @@ public final class ClientBudget {
         if (!hasRoom(0) || MemoryCeiling.PROCESS.isNear()) {
             closeLargest(buffersMax(ofAll()), true);
         }
-        // The data may have taken three quarters of the memory for buffers.
-        long bytesMax = limits.clientBuffersMax() / (MemoryCeiling.PROCESS.isExhausted() ? 4 : 1);
-        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES) && PlatformDependent.usedDirectMemory() > bytesMax) {
-            closeAllWithBuffers();
+        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES)) {
+            closeIfBuffersKeepTooMuch();
         }
         if (MemoryCeiling.isFilledBySockets()) {
             resetFullestSockets();
@@ -345,12 +346,18 @@ public final class ClientBudget {
 
     /// One small buffer keeps a whole page in memory, so the clients can cause far more than they
     /// hold. Which of them do is not known.
-    private synchronized void closeAllWithBuffers() {
-        for (var session : sessions.all()) {
-            long bytes = counted(session);
-            if (bytes > SESSION_BYTES + session.heldBytes()) {
-                close(new Holder(session, bytes));
-            }
+    private synchronized void closeIfBuffersKeepTooMuch() {
+        var holders = sessions.all().stream()
+                .map(session -> new Holder(session, counted(session)))
+                .filter(holder ->
+                        holder.bytes() > SESSION_BYTES + holder.session().heldBytes())
+                .toList();
+        boolean isExhausted = MemoryCeiling.PROCESS.isExhausted();
+        // The data may have taken three quarters of the memory for buffers.
+        long bytesMax = limits.clientBuffersMax() / (isExhausted ? 4 : 1);
+        if (PlatformDependent.usedDirectMemory() > bytesMax
+                || (isExhausted && holders.size() > HOLDERS_IN_MARGIN_MAX)) {
+            holders.forEach(this::close);
         }
     }
 
