@@ -38,7 +38,7 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
 
             @Override
             public void start(Listener<R> listener, Metadata headers) {
-                unparsed.start(new Receiver<>(method, listener, () -> isState), headers);
+                unparsed.start(new Receiver<>(unparsed, method, listener, () -> isState), headers);
             }
 
             @Override
@@ -62,6 +62,7 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
     }
 
     private static final class Receiver<R> extends ClientCall.Listener<InputStream> {
+        private final ClientCall<?, ?> call;
         private final MethodDescriptor<?, R> method;
         private final BooleanSupplier isState;
         private long chargedBytes;
@@ -69,7 +70,12 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
         /// Dropped at the end of the call, because Netty keeps the stream until the server has read its end.
         private ClientCall.Listener<R> caller;
 
-        Receiver(MethodDescriptor<?, R> method, ClientCall.Listener<R> caller, BooleanSupplier isState) {
+        Receiver(
+                ClientCall<?, ?> call,
+                MethodDescriptor<?, R> method,
+                ClientCall.Listener<R> caller,
+                BooleanSupplier isState) {
+            this.call = call;
             this.method = method;
             this.caller = caller;
             this.isState = isState;
@@ -80,12 +86,22 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
             try {
                 caller.onMessage(MessageParser.parse(method.getResponseMarshaller(), encoded, this::charge));
             } catch (IOException refused) {
-                throw new UncheckedIOException(refused); // gRPC cancels the call
+                throw abort(new UncheckedIOException(refused));
+            } catch (RuntimeException thrown) {
+                throw abort(thrown);
             } finally {
                 if (!method.getType().serverSendsOneMessage()) { // gRPC keeps a single reply until the call ends
                     release();
                 }
             }
+        }
+
+        /// gRPC cancels a call whose listener throws. But that has no effect once the connection has ended,
+        /// and a call with unread replies would never end. A request for no replies makes the decoder fail,
+        /// which drops them. It runs as a task, because the decoder may be the caller.
+        private RuntimeException abort(RuntimeException thrown) {
+            PeerLoops.SHARED.execute(() -> call.request(0));
+            return thrown;
         }
 
         private void charge(long bytes) throws IOException {
@@ -116,7 +132,11 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
 
         @Override
         public void onReady() {
-            caller.onReady();
+            try {
+                caller.onReady();
+            } catch (RuntimeException thrown) {
+                throw abort(thrown);
+            }
         }
 
         @Override

@@ -17,6 +17,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.rpc.ChangeUsers;
 import io.redpoll.proto.rpc.ControlGrpc;
 import io.redpoll.proto.rpc.GroupRequest;
@@ -29,6 +30,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -101,6 +103,49 @@ class ResponseCheckTest {
                 assertTrue(channel.awaitTermination(10, TimeUnit.SECONDS));
             }
         }
+    }
+
+    @Test
+    void callEndsIfItsListenerFailsAfterTheConnectionHasEnded() throws Exception {
+        try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var channel = PeerChannels.anonymous()
+                    .to("127.0.0.1", listener.getLocalPort())
+                    .executor(Thread::startVirtualThread)
+                    .build();
+            var ended = new CompletableFuture<Void>();
+            var failure = new CompletableFuture<Throwable>();
+            PeersGrpc.newStub(channel).group(GroupRequest.getDefaultInstance(), new WaitingObserver<>(ended, failure));
+            try (var socket = listener.accept()) {
+                awaitCall(socket);
+                var out = socket.getOutputStream();
+                out.write(frame(HEADERS, END_HEADERS, STREAM, literals(GRPC)));
+                out.write(frame(DATA, 0, STREAM, new byte[50])); // ten empty messages
+                out.write(frame(HEADERS, END_HEADERS | END_STREAM, STREAM, literals("grpc-status=0")));
+                assertTrue(channel.shutdown().awaitTermination(10, TimeUnit.SECONDS));
+            }
+
+            ended.complete(null);
+
+            assertEquals(
+                    Status.Code.CANCELLED,
+                    Status.fromThrowable(failure.get(10, TimeUnit.SECONDS)).getCode());
+        }
+    }
+
+    private record WaitingObserver<R>(CompletableFuture<Void> awaited, CompletableFuture<Throwable> failure)
+            implements StreamObserver<R> {
+        @Override
+        public void onNext(R reply) {
+            awaited.join();
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            failure.complete(cause);
+        }
+
+        @Override
+        public void onCompleted() {}
     }
 
     private static byte[] goAway(int lastStream) {
