@@ -8,6 +8,7 @@ import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Numbers;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +29,9 @@ public final class RespWriter {
     private static final short CRLF = 0x0a0d;
     private static final int OK_BEGIN = 0x0d4b4f2b;
 
-    /// A writer that is reused keeps a buffer of at most this size.
-    private static final int KEPT_BYTES_MAX = 1024 * 1024;
+    /// A writer that is reused keeps a buffer of at most this size. Each thread has about ten, which may grow into
+    /// the margin of the [MemoryCeiling].
+    private static final int KEPT_BYTES_MAX = MemoryCeiling.LIMIT_BYTES > 0 ? 128 << 10 : 1 << 20;
     private static final int SHRUNK_BYTES_MIN = 16 * 1024;
 
     /// The [GrowthCheck] is not called until the buffer grows beyond this size.
