@@ -58,8 +58,8 @@ public final class ClientBudget {
     private static final int HOLDERS_IN_MARGIN_MAX = 128;
 
     /// Memory that a replica may use without being counted, in addition to its output, which has its own
-    /// limits. Replicas need little else.
-    private static final int REPLICA_BYTES_MAX = 1 << 20;
+    /// limits. It is enough for one read, and that of all replicas fits into the margin of the ceiling.
+    private static final int REPLICA_BYTES_MAX = 96 << 10;
 
     /// More than replication puts into a connection. Further output is replies from before PSYNC.
     private static final int STREAM_BYTES_MAX = 2 << 20;
