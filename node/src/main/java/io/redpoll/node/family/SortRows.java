@@ -25,7 +25,7 @@ final class SortRows implements AutoCloseable {
     private static final int TEXT_LENGTH = 28;
     private static final int ROW_BYTES = 32;
 
-    /// Called before a large allocation; throws an exception to refuse it.
+    /// Called before each allocation once their sum is large; throws an exception to refuse it.
     @FunctionalInterface
     interface MemoryCheck {
         void require(long bytes, long totalBytes);
@@ -109,7 +109,7 @@ final class SortRows implements AutoCloseable {
 
     private long allocate(long bytes) {
         takenBytes += bytes;
-        if (bytes >= CHUNK_BYTES_MAX) {
+        if (takenBytes >= CHUNK_BYTES_MAX) {
             check.require(bytes, takenBytes);
         }
         return arena.allocate(bytes, Long.BYTES).address();

@@ -90,4 +90,17 @@ class SortRowsTest {
             assertEquals(List.of("", "a", large), elements(rows));
         }
     }
+
+    @Test
+    void allocationsAreCheckedWhenTheirSumIsLarge() {
+        var totals = new ArrayList<Long>();
+        var element = slice("x".repeat(1_000_000));
+        try (var rows = new SortRows(true, false, (_, total) -> totals.add(total))) {
+            rows.add(element);
+            assertEquals(0, totals.size());
+
+            rows.add(element);
+            assertEquals(1, totals.size());
+        }
+    }
 }
