@@ -293,7 +293,8 @@ public final class Node implements AutoCloseable {
             BusService.take(channels, said);
             replicaBroadcast.passOn(said);
         });
-        var greeting = new NodeHelloInfo(Dialect.of(config), state, () -> ClusterConfig.availabilityZone(config));
+        var greeting = new NodeHelloInfo(
+                Dialect.of(config), state, member::isShownAsMaster, () -> ClusterConfig.availabilityZone(config));
         config.follow(MonitoringConfig::of, dispatch.logs()::configure);
         dispatch.logs().configure(MonitoringConfig.of(config));
         dispatch.logs().audit(accounts.audit());
@@ -442,6 +443,7 @@ public final class Node implements AutoCloseable {
         } catch (ConfigException e) {
             throw new IOException(e.reason(), e);
         }
+        member.prepare();
         server.listen(serverConfig);
         config.beforeRewrite(() -> NodeDirectives.check(config));
         config.beforeRewrite(() -> server.requireListener("a node that listens nowhere would not start again"));

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// The program from the view of scripts and service managers.
 @Needs(PROCESS)
@@ -84,25 +86,11 @@ class MainTest {
 
     @Test
     void whileTheDataLoadsWritesGetLoadingAndASignalEndsWithZero() throws IOException, InterruptedException {
-        // This endless script makes loading last for ever.
-        Files.writeString(
-                directory.resolve("appendonly.aof"), "*3\r\n$4\r\nEVAL\r\n$17\r\nwhile true do end\r\n$1\r\n0\r\n");
         int port = Ports.take();
         var log = directory.resolve("log");
-        var words = new ArrayList<>(NodeProgram.COMMAND);
-        words.addAll(List.of("--dir", directory.toString(), "--port", "" + port, "--appendonly", "yes"));
-        var process = new ProcessBuilder(words)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        var process = startEndlessLoad(port, "no one");
         try {
-            Await.until("it loads", () -> {
-                try (var peer = new RespClient(port)) {
-                    return peer.ask("PING").startsWith("-LOADING");
-                } catch (IOException notYet) {
-                    return false;
-                }
-            });
+            awaitLoading(port);
             try (var peer = new RespClient(port)) {
                 assertEquals("-LOADING Redis is loading the dataset in memory", peer.ask("SET k v"));
             }
@@ -112,6 +100,46 @@ class MainTest {
         } finally {
             process.destroyForcibly();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"no one, role:master, master, master", "localhost 1, master_host:localhost, localhost, replica"})
+    void nodeReportsItsRoleWhileTheDataLoads(String master, String inInfo, String inRole, String inHello)
+            throws IOException {
+        int port = Ports.take();
+        var process = startEndlessLoad(port, master);
+        try {
+            awaitLoading(port);
+            try (var peer = new RespClient(port)) {
+                assertTrue(peer.ask("INFO replication").contains(inInfo));
+                assertTrue(peer.ask("ROLE").contains(inRole));
+                assertTrue(peer.ask("HELLO").contains(inHello));
+            }
+        } finally {
+            process.destroyForcibly().onExit().join();
+        }
+    }
+
+    private Process startEndlessLoad(int port, String master) throws IOException {
+        Files.writeString(
+                directory.resolve("appendonly.aof"), "*3\r\n$4\r\nEVAL\r\n$17\r\nwhile true do end\r\n$1\r\n0\r\n");
+        var words = new ArrayList<>(NodeProgram.COMMAND);
+        words.addAll(List.of("--dir", directory.toString(), "--port", "" + port, "--appendonly", "yes"));
+        words.addAll(List.of("--replicaof", master));
+        return new ProcessBuilder(words)
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("log").toFile())
+                .start();
+    }
+
+    private static void awaitLoading(int port) {
+        Await.until("it loads", () -> {
+            try (var peer = new RespClient(port)) {
+                return peer.ask("PING").startsWith("-LOADING");
+            } catch (IOException notYet) {
+                return false;
+            }
+        });
     }
 
     @Test

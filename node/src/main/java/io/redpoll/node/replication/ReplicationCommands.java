@@ -240,7 +240,7 @@ public final class ReplicationCommands implements Family {
     void role(Call call) {
         var reply = call.reply();
         long offset = member.data().journal().end();
-        if (member.isLeading()) {
+        if (member.isShownAsMaster()) {
             var feeds = member.feeds().all().stream().filter(Replica::isOnline).toList();
             reply.array(3);
             reply.bulk("master");
@@ -256,10 +256,11 @@ public final class ReplicationCommands implements Family {
         }
         var follower = member.follower();
         offset = follower == null ? offset : follower.offset(member.data().journal());
+        var master = member.shownMaster();
         reply.array(5);
         reply.bulk("slave");
-        reply.bulk(follower == null ? "" : follower.leader().host());
-        reply.integer(follower == null ? 0 : follower.leader().port());
+        reply.bulk(master.host());
+        reply.integer(master.port());
         reply.bulk(follower == null ? "connect" : follower.link().word());
         reply.integer(offset);
     }

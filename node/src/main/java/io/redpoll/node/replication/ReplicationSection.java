@@ -27,8 +27,9 @@ public final class ReplicationSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        to.line("role", member.isLeading() ? "master" : "slave");
-        if (!member.isLeading()) {
+        boolean isMaster = member.isShownAsMaster();
+        to.line("role", isMaster ? "master" : "slave");
+        if (!isMaster) {
             writeLink(to);
         }
         writeFollowers(to);
@@ -38,9 +39,10 @@ public final class ReplicationSection implements InfoSection {
     private void writeLink(InfoLines to) {
         var follower = member.follower();
         var config = member.config();
+        var master = member.shownMaster();
+        to.line("master_host", master.host());
+        to.line("master_port", master.port());
         if (follower == null) {
-            to.line("master_host", "");
-            to.line("master_port", 0);
             to.line("master_link_status", "down");
         } else {
             writeLink(follower, to);
@@ -53,8 +55,6 @@ public final class ReplicationSection implements InfoSection {
     private void writeLink(MasterLink follower, InfoLines to) {
         var link = follower.link();
         boolean up = link == Follower.Link.CONNECTED;
-        to.line("master_host", follower.leader().host());
-        to.line("master_port", follower.leader().port());
         to.line("master_link_status", up ? "up" : "down");
         to.line("master_last_io_seconds_ago", up ? secondsSince(follower.heardAtNs()) : -1);
         to.line("master_sync_in_progress", link == Follower.Link.SYNC);

@@ -49,6 +49,7 @@ import io.redpoll.proto.rpc.TakeOverRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -232,6 +233,13 @@ public final class ShardMember implements AutoCloseable {
     /// Applies the settings of strict mode.
     public void configure(StrictConfig next) {
         gate.configure(next);
+    }
+
+    /// Called before clients can connect and ask for the role.
+    public void prepare() throws IOException {
+        if (!data.state().isClusterEnabled()) {
+            standalone.prepare();
+        }
     }
 
     /// Sets the first role. In a cluster there is none until the map or a sentinel gives one. Otherwise it is the
@@ -615,6 +623,17 @@ public final class ShardMember implements AutoCloseable {
 
     public boolean isLeading() {
         return role.isLeading();
+    }
+
+    /// Whether clients are told that this node is a master. As in Redis, that is also so while it loads its data.
+    public boolean isShownAsMaster() {
+        return standalone.isStartingAsMaster() || role.isLeading();
+    }
+
+    /// The master that a replica names to clients, even without a link. Its host is empty if none is known.
+    Leader shownMaster() {
+        var link = master.current();
+        return link != null ? link.leader() : Objects.requireNonNullElse(standalone.expectedMaster(), Leader.at("", 0));
     }
 
     ShardRole role() {

@@ -36,6 +36,8 @@ final class StandaloneRole {
     private String rewritten = "";
 
     private volatile @Nullable LastRole last;
+    private volatile @Nullable Leader expectedMaster;
+    private volatile boolean isStartingAsMaster;
     private Runnable onRole = () -> {};
 
     StandaloneRole(
@@ -45,6 +47,23 @@ final class StandaloneRole {
         this.config = config;
         this.directory = directory;
         this.disk = disk;
+    }
+
+    /// Finds the role that [#resume] will take, so that clients can be told while the data loads.
+    void prepare() throws IOException {
+        expectedMaster = firstMaster(LastRole.read(directory, disk), configuredMaster());
+        isStartingAsMaster = expectedMaster == null;
+    }
+
+    /// Whether this node is still loading, and will follow nobody afterwards. Any thread may ask.
+    boolean isStartingAsMaster() {
+        return isStartingAsMaster;
+    }
+
+    /// The master that this node followed last or will follow first; null if it has led since. Any thread may ask.
+    @Nullable
+    Leader expectedMaster() {
+        return expectedMaster;
     }
 
     /// Follows or leads as before the restart, or as the configuration says.
@@ -59,7 +78,7 @@ final class StandaloneRole {
             this.last = last;
             configured = configuredMaster();
             rewritten = configured;
-            master = whom(last);
+            master = firstMaster(last, configured);
         }
         role.hasLed(last == null ? 0 : last.ledEpoch());
         if (master != null) {
@@ -69,6 +88,7 @@ final class StandaloneRole {
         } else {
             leadFromConfiguration(role, node, loaded, strict);
         }
+        isStartingAsMaster = false;
     }
 
     private String configuredMaster() {
@@ -80,7 +100,7 @@ final class StandaloneRole {
 
     /// The leader to follow: the remembered leader, or the configured one if `replicaof` has changed since; null if
     /// this node must lead.
-    private @Nullable Leader whom(@Nullable LastRole last) {
+    private @Nullable Leader firstMaster(@Nullable LastRole last, String configured) {
         if (last != null
                 && (last.configured().equals(configured) || last.rewritten().equals(configured))) {
             return last.following();
@@ -169,6 +189,7 @@ final class StandaloneRole {
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.
     synchronized void remember(long led, @Nullable Leader following) throws IOException {
         save(new LastRole(led, following, configured, rewritten, hasSentinels()));
+        expectedMaster = following;
         if (!data.state().isClusterEnabled()) {
             onRole.run();
         }

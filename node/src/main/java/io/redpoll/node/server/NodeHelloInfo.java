@@ -2,17 +2,21 @@ package io.redpoll.node.server;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.Dialect;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// The facts about a data node that HELLO returns.
 public final class NodeHelloInfo implements HelloInfo {
     private final Dialect dialect;
     private final ServingState state;
+    private final BooleanSupplier isMaster;
     private final Supplier<String> availabilityZone;
 
-    public NodeHelloInfo(Dialect dialect, ServingState state, Supplier<String> availabilityZone) {
+    public NodeHelloInfo(
+            Dialect dialect, ServingState state, BooleanSupplier isMaster, Supplier<String> availabilityZone) {
         this.dialect = dialect;
         this.state = state;
+        this.isMaster = isMaster;
         this.availabilityZone = availabilityZone;
     }
 
@@ -28,7 +32,7 @@ public final class NodeHelloInfo implements HelloInfo {
 
     @Override
     public String role() {
-        return state.is(ServingState.FOLLOWER) ? "replica" : "master";
+        return isMaster.getAsBoolean() ? "master" : "replica";
     }
 
     @Override
