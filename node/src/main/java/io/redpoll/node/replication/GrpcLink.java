@@ -100,10 +100,13 @@ final class GrpcLink implements MasterLink, Follower.Transport {
         var ended = new CompletableFuture<@Nullable Void>();
         try {
             loop.execute(() -> {
-                follower.disconnect();
-                copy.close();
-                timers.forEach(timer -> timer.cancel(false));
-                ended.complete(null);
+                try {
+                    follower.disconnect();
+                    copy.close();
+                } finally {
+                    timers.forEach(timer -> timer.cancel(false));
+                    ended.complete(null);
+                }
             });
         } catch (RejectedExecutionException closed) {
             return;
