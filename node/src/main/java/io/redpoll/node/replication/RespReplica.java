@@ -7,6 +7,7 @@ import io.redpoll.node.command.ReplicaIntroduction;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.recovery.Saver;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -287,7 +288,8 @@ final class RespReplica implements Replica {
     }
 
     private synchronized boolean isFull() {
-        return underWay >= WINDOW_BYTES || unsentBuffers >= WINDOW_BUFFERS;
+        return underWay >= (MemoryCeiling.PROCESS.hasRoom(0) ? WINDOW_BYTES : CHUNK_BYTES)
+                || unsentBuffers >= WINDOW_BUFFERS;
     }
 
     @GuardedBy("this")

@@ -29,6 +29,9 @@ public final class RespReplicas implements AutoCloseable {
     /// Each full resynchronization has a thread and a temporary file, which may outlive the connection.
     static final int FULL_SYNCS_MAX = 16;
 
+    /// Enough for the replies of a pipelined handshake. The limits for clients do not cover a replica's output.
+    private static final int PENDING_BYTES_MAX = 16 << 10;
+
     private final Semaphore fullSyncPermits = new Semaphore(FULL_SYNCS_MAX);
     private final Feeds feeds;
     private final LocalData data;
@@ -113,8 +116,9 @@ public final class RespReplicas implements AutoCloseable {
         if (all().size() >= Feeds.REPLICAS_MAX) {
             throw CommandException.error(Feeds.TOO_MANY);
         }
-        if (session.hasReplyAboutData()) {
-            // It may have to wait for replicas or the disk, and the stream cannot wait behind it.
+        // A reply about data may have to wait for replicas or the disk, and the stream cannot wait behind it.
+        if (session.hasReplyAboutData()
+                || session.reply().size() + session.connection().outputBytes() > PENDING_BYTES_MAX) {
             throw CommandException.error("SYNC and PSYNC are invalid with pending output");
         }
         var before = session.reply().take();

@@ -466,4 +466,14 @@ class SyncCommandsTest {
         assertEquals(
                 "-ERR PSYNC FAILOVER replid must match my replid.", peer(lost).ask("PSYNC x 1 FAILOVER"));
     }
+
+    @Test
+    void syncIsRefusedBehindALongReply() throws IOException {
+        try (var client = new TestClient(node().port())) {
+            var text = "x".repeat(20_000);
+            client.send("ECHO " + text, "SYNC");
+            assertEquals(text, client.read());
+            assertEquals("ERR SYNC and PSYNC are invalid with pending output", client.read());
+        }
+    }
 }
