@@ -9,6 +9,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -90,6 +91,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         var received = (ByteBuf) message;
+        MemoryCeiling.poll();
         if (!usage.isClosed()) {
             if (!unread.isReadable()) {
                 unread = context.alloc().directBuffer(received.readableBytes());
