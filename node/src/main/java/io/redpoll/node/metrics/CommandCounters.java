@@ -71,7 +71,7 @@ public final class CommandCounters {
         shared.add(command, tookNs);
         if (calls[command] >= FREQUENT_CALLS_MIN && histograms < HISTOGRAMS_MAX) {
             latencies[command] = LatencyHistogram.offHeap();
-            histograms++;
+            histograms += latencies[command] == null ? 0 : 1;
         }
     }
 

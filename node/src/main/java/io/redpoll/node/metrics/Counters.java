@@ -128,6 +128,9 @@ public final class Counters {
 
     void addSharedLatency(int command, long ns) {
         var histogram = sharedLatencies.computeIfAbsent(command, _ -> LatencyHistogram.offHeap());
+        if (histogram == null) {
+            return;
+        }
         synchronized (histogram) {
             histogram.add(ns, 1);
         }

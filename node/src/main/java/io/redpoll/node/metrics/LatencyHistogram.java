@@ -1,8 +1,10 @@
 package io.redpoll.node.metrics;
 
+import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.LongBuffer;
+import org.jspecify.annotations.Nullable;
 
 /// A histogram of durations: nanoseconds, to two significant digits, up to a second.
 ///
@@ -33,7 +35,12 @@ public final class LatencyHistogram {
     }
 
     /// A histogram outside the heap. Those of all commands would take much of a small heap.
-    static LatencyHistogram offHeap() {
+    ///
+    /// @return null if the process is near its ceiling, because the memory is never freed
+    static @Nullable LatencyHistogram offHeap() {
+        if (MemoryCeiling.PROCESS.isNear()) {
+            return null;
+        }
         return new LatencyHistogram(ByteBuffer.allocateDirect(BUCKETS * Long.BYTES)
                 .order(ByteOrder.nativeOrder())
                 .asLongBuffer());
