@@ -18,6 +18,9 @@ public record ProcessMemoryLimit(long bytes) {
     /// The memory for classes, compiled code and threads.
     private static final long PROGRAM_BYTES = 100 * MIB;
 
+    /// The JVM grows by about this much while it compiles code. It may do so after the data has filled the process.
+    private static final long WARM_UP_BYTES = 16 * MIB;
+
     /// The share of the memory for connections, replication, and gaps between records.
     private static final int BUFFERS_PERCENT = 15;
 
@@ -62,15 +65,20 @@ public record ProcessMemoryLimit(long bytes) {
         return Math.max(left, bytes * DATA_PERCENT_MIN / 100);
     }
 
-    /// The most memory that data may use between commands, whatever `maxmemory` says: half of the memory for buffers
-    /// more than its default.
+    /// The most memory that data may use between commands, whatever `maxmemory` says: half of [#lendableBytes()] more
+    /// than its default.
     public long dataBytesMax() {
-        return bytes == 0 ? Long.MAX_VALUE : maxmemoryBytes() + bufferBytes() / 2;
+        return bytes == 0 ? Long.MAX_VALUE : maxmemoryBytes() + lendableBytes() / 2;
     }
 
     /// Like [#dataBytesMax()], in the middle of a command. A replica with the same limit has room for that much.
     public long dataBytesMaxWithinCommand() {
-        return bytes == 0 ? Long.MAX_VALUE : dataBytesMax() + bufferBytes() / 4;
+        return bytes == 0 ? Long.MAX_VALUE : dataBytesMax() + lendableBytes() / 4;
+    }
+
+    /// The part of the memory for buffers from which the data may borrow.
+    private long lendableBytes() {
+        return Math.max(bufferBytes() / 2, bufferBytes() - WARM_UP_BYTES);
     }
 
     /// The memory for buffers outside the heap; 0 if there is no limit.
