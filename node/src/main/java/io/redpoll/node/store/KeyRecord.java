@@ -90,7 +90,10 @@ final class KeyRecord {
     }
 
     static int keyLength(long record) {
-        long header = header(record);
+        return keyLength(record, header(record));
+    }
+
+    private static int keyLength(long record, long header) {
         return (header & LONG) != 0 ? Memory.getInt(lengths(record, header)) : (int) (header >>> 16) & 0xffff;
     }
 
@@ -109,9 +112,7 @@ final class KeyRecord {
 
     static boolean hasKey(long record, long address, int length) {
         long header = header(record);
-        return ((header >>> 16) & 0xffff) == (length & 0xffff)
-                && ((header & LONG) == 0 || Memory.getInt(lengths(record, header)) == length)
-                && Memory.equal(record + keyOffset(header), address, length);
+        return keyLength(record, header) == length && Memory.equal(record + keyOffset(header), address, length);
     }
 
     static Slice key(long record, Slice view) {

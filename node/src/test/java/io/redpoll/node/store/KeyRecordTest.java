@@ -1,0 +1,23 @@
+package io.redpoll.node.store;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.lang.foreign.Arena;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class KeyRecordTest {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 65_535, 65_536})
+    void nameThatIs65536BytesLongerIsAnotherKey(int length) {
+        try (var arena = Arena.ofConfined()) {
+            long record = arena.allocate(200_000).address();
+            long zeros = arena.allocate(200_000).address();
+            KeyRecord.write(record, 0, KeyRecord.options(length, 0, false, false), length, 0, 0, 0, 0);
+
+            assertTrue(KeyRecord.hasKey(record, zeros, length));
+            assertFalse(KeyRecord.hasKey(record, zeros, length + 65_536));
+        }
+    }
+}
