@@ -60,6 +60,9 @@ final class Execution implements KeyChangeListener {
     private boolean hasRun;
     private boolean changedMore;
 
+    /// The length of the names of the expired keys and fields that the running command has removed.
+    private long removedNameBytes;
+
     /// The [ceiling][Keyspace#ceilingBytes()] of the last transaction or script that began.
     private long groupCeilingBytes = Long.MAX_VALUE;
 
@@ -160,6 +163,7 @@ final class Execution implements KeyChangeListener {
         access.begin(session.db(), session.isImportSource() ? Access.BEFORE_ALL : nowMs);
         access.watching(notifier.isNeeded() || waits.any());
         access.reading(command.isRead);
+        removedNameBytes = 0;
         access.reaping(command.hasKeys() && (state.restrictions() & Admission.STOPS_CHANGES) == 0);
         access.touching(!session.isNoTouch());
         invalidator.beginCommand();
@@ -343,11 +347,12 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public boolean isRecordLarge() {
-        return recorder.groupBytes() > SMALL_GROUP_BYTES_MAX;
+        return Math.max(recorder.groupBytes(), removedNameBytes) > SMALL_GROUP_BYTES_MAX;
     }
 
     @Override
     public void removed(int database, Slice key, Removal why) {
+        removedNameBytes += key.length();
         recorder.recordRemoval(database, key);
         notifier.removed(database, key, why);
         if (waits.any()) {
@@ -362,6 +367,10 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
+        removedNameBytes += key.length();
+        for (int i = 0; i < fields.count(); i++) {
+            removedNameBytes += fields.name(i).length();
+        }
         recorder.recordRemoval(database, key, fields);
         notifier.fieldsExpired(database, key, fields.count(), all);
     }

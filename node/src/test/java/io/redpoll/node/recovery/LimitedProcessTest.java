@@ -114,8 +114,9 @@ class LimitedProcessTest {
         assertTrue(client.info("master_repl_offset") - before < 2_000_000);
     }
 
-    @Test
-    void expiredKeysOfASortPatternAddLittleToTheRecordOfAScript() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"EVAL \"return redis.call('SORT', 'list', 'BY', ARGV[1])\" 0", "SORT_RO list BY"})
+    void expiredKeysOfASortPatternAddLittleToTheJournal(String sort) throws IOException {
         var script = "EVAL \"local k = string.rep('k', 6e4) %s\" 0";
         assertEquals("+OK", client.ask("DEBUG SET-ACTIVE-EXPIRE 0"));
         client.ask(script.formatted(
@@ -124,7 +125,7 @@ class LimitedProcessTest {
         Await.until("the keys have expired", () -> client.ask("EXISTS last").equals(":0"));
         long before = client.info("master_repl_offset");
 
-        assertEquals(":100", client.ask(script.formatted("return #redis.call('SORT', 'list', 'BY', k .. '*')")));
+        assertTrue(client.ask(sort + " " + "k".repeat(60_000) + "*").contains("$100"));
 
         assertTrue(client.info("master_repl_offset") - before < 2_000_000);
     }
