@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the memory that this process uses for all clients together. At the limit, a command of the client that uses
@@ -105,6 +106,8 @@ public final class ClientBudget {
     }
 
     private record Holder(Session session, long bytes) {}
+
+    private static final Comparator<Holder> BY_SIZE = Comparator.comparingLong(Holder::bytes);
 
     private final Limits limits;
     private final Sessions sessions;
@@ -297,6 +300,10 @@ public final class ClientBudget {
         return true;
     }
 
+    private Stream<Holder> holders(ToLongFunction<Session> held) {
+        return sessions.all().stream().map(session -> new Holder(session, held.applyAsLong(session)));
+    }
+
     private @Nullable Holder largest(ToLongFunction<Session> held) {
         Holder largest = null;
         for (var session : sessions.all()) {
@@ -336,9 +343,8 @@ public final class ClientBudget {
     /// objects.
     private synchronized void closeIfHeapIsExhausted() {
         if (limits.pollHeapExhaustion()) {
-            sessions.all().stream()
-                    .map(session -> new Holder(session, counted(session)))
-                    .sorted(Comparator.comparingLong(Holder::bytes).reversed())
+            holders(ClientBudget::counted)
+                    .sorted(BY_SIZE.reversed())
                     .limit(sessions.count() / 8)
                     .forEach(this::close);
         }
@@ -347,8 +353,7 @@ public final class ClientBudget {
     /// One small buffer keeps a whole page in memory, so the clients can cause far more than they
     /// hold. Which of them do is not known.
     private synchronized void closeIfBuffersKeepTooMuch() {
-        var holders = sessions.all().stream()
-                .map(session -> new Holder(session, counted(session)))
+        var holders = holders(ClientBudget::counted)
                 .filter(holder ->
                         holder.bytes() > SESSION_BYTES + holder.session().heldBytes())
                 .toList();
@@ -363,9 +368,8 @@ public final class ClientBudget {
 
     /// Closes the clients for which the kernel keeps most, until the others take only a small part of the memory.
     private synchronized void resetFullestSockets() {
-        var holders = sessions.all().stream()
-                .map(session -> new Holder(session, session.connection().socketBytes()))
-                .sorted(Comparator.comparingLong(Holder::bytes))
+        var holders = holders(session -> session.connection().socketBytes())
+                .sorted(BY_SIZE)
                 .toList();
         long totalBytes = 0;
         for (var holder : holders) {
@@ -392,7 +396,7 @@ public final class ClientBudget {
         if (total <= bytesMax) {
             return;
         }
-        candidates.sort(Comparator.comparingLong(Holder::bytes).reversed());
+        candidates.sort(BY_SIZE.reversed());
         for (var next : candidates) {
             if (total <= bytesMax) {
                 return;
