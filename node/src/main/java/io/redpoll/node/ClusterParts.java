@@ -25,6 +25,7 @@ import io.redpoll.node.migration.SlotMigrationCommands;
 import io.redpoll.node.migration.SlotMigrations;
 import io.redpoll.node.migration.SlotReceiver;
 import io.redpoll.node.migration.StaleKeyCleaner;
+import io.redpoll.node.replication.ShardMember;
 import io.redpoll.node.security.PeerRights;
 import io.redpoll.node.security.UserChanges;
 import io.redpoll.node.tls.TlsContext;
@@ -39,8 +40,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.LongPredicate;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The parts that a node has only in cluster mode: the link to the sentinels, the bus, and the slots' owners and
@@ -65,8 +64,6 @@ final class ClusterParts implements AutoCloseable {
             Thread.ofPlatform().name("map").daemon().factory());
 
     /// @param announced this node, as it announces itself to other nodes
-    /// @param isSafe whether the journal up to a position would survive the loss of this node
-    /// @param isSyncedWith whether this node is connected to the master with this id, and has a copy of its data
     ClusterParts(
             Config config,
             NodeEntry announced,
@@ -75,8 +72,7 @@ final class ClusterParts implements AutoCloseable {
             TlsContext tls,
             Path directory,
             DispatchContext dispatch,
-            LongPredicate isSafe,
-            Predicate<String> isSyncedWith,
+            ShardMember member,
             Clock clock) {
         this.state = dispatch.state();
         this.config = config;
@@ -85,10 +81,10 @@ final class ClusterParts implements AutoCloseable {
         var sentinels = new SentinelHosting(control, directory, server, peers, tls, MonotonicClock.SYSTEM, mapThread);
         dispatch.keyspace().retain(slot -> state.slots().isArrivingAtOnce(slot));
         oldCopies = new StaleKeyCleaner(dispatch);
-        slotReceiver = new SlotReceiver(dispatch, oldCopies, control::takeNow, isSafe);
+        slotReceiver = new SlotReceiver(dispatch, oldCopies, control::takeNow, member::isSafe);
         formerSlots = new ReturningSlotGuard(state, peers, dispatch.keyspace(), slotReceiver::deleteCopies);
-        joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots);
-        readiness = new FailoverReadiness(state, peers, isSyncedWith, MonotonicClock.SYSTEM);
+        joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots, member::shardOfKeys);
+        readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
                 state, control, peers, formerSlots, dispatch.keyspace(), dispatch.keysInTransit()::hasAnyIn, clock);
         slotMigrations =

@@ -265,16 +265,7 @@ public final class Node implements AutoCloseable {
         }));
         cluster = clusterConfig.isEnabled()
                 ? new ClusterParts(
-                        config,
-                        announced,
-                        peers,
-                        peerServer,
-                        tls,
-                        stateDirectory.path(),
-                        dispatch,
-                        member::isSafe,
-                        member::isSyncedWith,
-                        clock)
+                        config, announced, peers, peerServer, tls, stateDirectory.path(), dispatch, member, clock)
                 : null;
         var control = cluster == null ? null : cluster.control();
         IntSupplier shutdownSeconds = () -> ProcessConfig.of(config).shutdownTimeoutSeconds();

@@ -44,6 +44,7 @@ final class Deployment implements AutoCloseable {
 
     private final Path directory;
     private final Map<Integer, Node> nodes = new HashMap<>();
+    private final Map<Integer, List<String>> nodeArguments = new HashMap<>();
     private final Map<Integer, Sentinel> sentinels = new LinkedHashMap<>();
 
     Deployment(Path directory) {
@@ -57,8 +58,18 @@ final class Deployment implements AutoCloseable {
         int port = Ports.take();
         var own = Files.createDirectories(directory.resolve("node-" + port));
         var all = "--port " + port + " --bind 127.0.0.1 --io-threads 1 --dir " + own + options;
-        nodes.put(port, InProcessNodes.start(List.of(all.split(" ", -1))));
+        nodeArguments.put(port, List.of(all.split(" ", -1)));
+        startNode(port);
         return port;
+    }
+
+    private void startNode(int port) throws Exception {
+        nodes.put(port, InProcessNodes.start(Objects.requireNonNull(nodeArguments.get(port))));
+    }
+
+    void restartNode(int port) throws Exception {
+        stopNode(port);
+        startNode(port);
     }
 
     int replicaOf(int master, String options) throws Exception {

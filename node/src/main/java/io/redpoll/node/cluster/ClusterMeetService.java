@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -73,18 +74,22 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private final SentinelHosting hosting;
     private final PeerChannels peers;
     private final ReturningSlotGuard formerSlots;
+    private final Supplier<String> shardOfKeys;
 
+    /// @param shardOfKeys the id of the shard whose keys this node has; empty if it has none
     public ClusterMeetService(
             ServingState state,
             ControlLink control,
             SentinelHosting hosting,
             PeerChannels peers,
-            ReturningSlotGuard formerSlots) {
+            ReturningSlotGuard formerSlots,
+            Supplier<String> shardOfKeys) {
         this.state = state;
         this.control = control;
         this.hosting = hosting;
         this.peers = peers;
         this.formerSlots = formerSlots;
+        this.shardOfKeys = shardOfKeys;
         control.onMap(hosting::mapChanged);
     }
 
@@ -183,7 +188,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// This node with the slots that it was given.
     private AddNode asNewNode() {
-        var node = AddNode.newBuilder().setNode(control.self());
+        var node = AddNode.newBuilder().setNode(control.self()).setFormerShardId(shardOfKeys.get());
         var draft = state.slots().shardOfNode(state.slots().self());
         if (draft != null) {
             node.setShard(draft);

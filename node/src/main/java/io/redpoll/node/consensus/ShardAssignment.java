@@ -54,7 +54,7 @@ public final class ShardAssignment {
     }
 
     private void apply(SlotMap map, ShardEntry shard) throws IOException {
-        if (role.isOfOtherShard(shard.getId()) && node.keys() == 0) {
+        if (role.isOfOtherShard(shard.getId()) && (node.keys() == 0 || isFirstMasterOf(shard))) {
             changeShard(shard);
         }
         role.joinIfNew(shard.getId());
@@ -84,14 +84,22 @@ public final class ShardAssignment {
         }
     }
 
-    /// Moves this node to another shard if it has no data. The journal belongs to the former shard until the new
-    /// leader's data has replaced it, so until then this node does not count as caught up, even after a restart.
+    /// Whether the shard was created for this node, so that the keys here are its only data. The sentinels may
+    /// already have taken over the epoch in which this node leads.
+    private boolean isFirstMasterOf(ShardEntry shard) {
+        return shard.getMaster().equals(identity.nodeId()) && (shard.getEpoch() == 0 || role.isLeading());
+    }
+
+    /// Moves this node to another shard if it has no data, or is that shard's first master. The journal belongs
+    /// to the former shard until this node leads or has the new leader's data. Until then, this node does not
+    /// count as caught up, even after a restart.
     private void changeShard(ShardEntry next) throws IOException {
+        boolean keepsKeys = isFirstMasterOf(next);
         if (role.isLeading()) {
             role.stepDown("the cluster map has this node in " + next.getName());
         }
         node.stopFollowing();
-        if (node.keys() == 0) { // checked again after the last write has ended
+        if (keepsKeys || node.keys() == 0) { // checked again after the last write has ended
             identity.join(next.getId());
             node.caughtUp(false);
         }

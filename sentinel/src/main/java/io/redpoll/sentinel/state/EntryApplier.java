@@ -40,6 +40,8 @@ import java.util.stream.Stream;
 
 /// Applies one entry to one snapshot. Everything here is deterministic; see [ControlState].
 final class EntryApplier {
+    private static final String NOT_EMPTY = "To set a master the node must be empty and without assigned slots.";
+
     private final ControlSnapshot before;
 
     /// The new map. At the end it is compared with the old one, and gets a new version if it differs.
@@ -199,6 +201,13 @@ final class EntryApplier {
             locate(Locate.newBuilder().setNode(node).build());
             return;
         }
+        for (var former : map.getShardsBuilderList()) {
+            if (!add.hasShard() && former.getId().equals(add.getFormerShardId())) {
+                addNode(node);
+                former.addReplicas(node.getId());
+                return;
+            }
+        }
         var shard = newShard(node);
         if (add.hasShard()) {
             var slots = SlotSets.bits(add.getShard().getSlotsList());
@@ -317,7 +326,13 @@ final class EntryApplier {
         if (target.getReplicasList().contains(node)) {
             new VoterChange(target).cancel(List.of(node));
         } else if (requestRemoval(node, target.getId())) {
-            leaveShard(node, "To set a master the node must be empty and without assigned slots.");
+            // A master that is receiving slots may have got a key since it checked that it is empty.
+            if (shardWithDataOf(node)
+                    .filter(own -> own.getMaster().equals(node))
+                    .isPresent()) {
+                throw new ChangeRefusedException(NOT_EMPTY);
+            }
+            leaveShard(node, NOT_EMPTY);
             map.getShardsBuilder(shardLedBy(replicate.getMasterId())).addReplicas(node);
         }
     }

@@ -13,7 +13,6 @@ import io.redpoll.proto.rpc.ForgetNode;
 import io.redpoll.proto.rpc.NewShard;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
-import io.redpoll.proto.rpc.Replicate;
 import io.redpoll.proto.rpc.SetSlot;
 import io.redpoll.proto.rpc.SetSlot.Action;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -133,8 +132,7 @@ class SlotChangeTest {
     @Test
     void aMoveEndsWithItsTarget() {
         accept(move(1, 3));
-        accept(Proposal.newBuilder()
-                .setReplicate(Replicate.newBuilder().setNodeId(id(3)).setMasterId(id(2))));
+        accept(Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(id(3))));
         assertEquals(0, state.map().getMovesCount());
     }
 
@@ -203,8 +201,7 @@ class SlotChangeTest {
     @Test
     void aTransferEndsWithItsTarget() {
         accept(begin(3, range(0, 99)));
-        accept(Proposal.newBuilder()
-                .setReplicate(Replicate.newBuilder().setNodeId(id(3)).setMasterId(id(2))));
+        accept(Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(id(3))));
         assertEquals(0, state.map().getTransfersCount());
     }
 
