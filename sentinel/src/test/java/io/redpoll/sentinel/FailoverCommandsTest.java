@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -45,6 +47,44 @@ class FailoverCommandsTest {
             assertEquals("+OK", ask(sentinel, "SENTINEL FAILOVER mymaster"));
             assertNotEquals(before, ask(sentinel, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"));
         }
+    }
+
+    @Test
+    void replicaThatHasCopiedAnotherMasterGetsTheDataOfItsOwnAgain() throws Exception {
+        int master = all.node("");
+        int replica = all.replicaOf(master, "");
+        int other = all.node("");
+        ask(master, "SET key own");
+        ask(other, "SET key foreign");
+        int sentinel = discoverAndStop(master);
+        ask(replica, "REPLICAOF 127.0.0.1 " + other);
+        await(replica, "GET key", "foreign");
+        await(replica, "ROLE", "connected");
+
+        all.sentinel(sentinel, "sentinel", monitoring(master, 1));
+
+        await(replica, "GET key", "$own");
+    }
+
+    @Test
+    void replicaThatWasBrieflyAMasterFollowsAgain() throws Exception {
+        int master = all.node("");
+        int replica = all.replicaOf(master, "");
+        int sentinel = discoverAndStop(master);
+        ask(replica, "REPLICAOF NO ONE");
+        ask(replica, "REPLICAOF 127.0.0.1 1");
+
+        all.sentinel(sentinel, "sentinel", monitoring(master, 1));
+
+        await(replica, "ROLE", master + ", $connected");
+    }
+
+    /// Runs a sentinel until it knows a replica, and returns its port.
+    private int discoverAndStop(int master) throws Exception {
+        int sentinel = all.sentinel(Ports.take(), "sentinel", monitoring(master, 1));
+        await(sentinel, "SENTINEL REPLICAS mymaster", "master-link-status, $ok");
+        all.stop(List.of(sentinel));
+        return sentinel;
     }
 
     /// The last sentinel of three cannot commit anything, like one that misses the Raft log.

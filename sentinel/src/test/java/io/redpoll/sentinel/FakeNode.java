@@ -71,6 +71,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     final Queue<LeaseTerms> appointments = new ConcurrentLinkedQueue<>();
 
     volatile boolean hasLeaseEnded;
+    volatile String shardId = "";
 
     FakeNode(int number, int port) {
         entry = entry(number, port);
@@ -307,6 +308,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 .setPort(entry.getPort())
                 .setPeerPort(entry.getPeerPort())
                 .setCaughtUp(caughtUp)
+                .setShardId(shardId)
                 .setKeys(keys)
                 .setClusterEnabled(true)
                 .setLinkUp(canLink && !leaderId.isEmpty() && !leaderId.equals(id()))
@@ -351,6 +353,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                         .setPromisedEpoch(promised)
                         .setPosition(position)
                         .setCaughtUp(caughtUp)
+                        .setShardId(shardId)
                         .setNodeId(entry.getId())
                         .setIncarnation(incarnation)
                         .setLeaderSilenceMs(linkDownMs)

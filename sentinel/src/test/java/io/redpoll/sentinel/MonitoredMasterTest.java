@@ -92,6 +92,28 @@ class MonitoredMasterTest {
     }
 
     @Test
+    void replicaWithTheDataOfAnotherMasterIsNotElected() throws Exception {
+        var foreign = sentinels.node(3, replicaPort + 1);
+        master.shardId = "a".repeat(40);
+        replica.shardId = master.shardId;
+        foreign.shardId = "b".repeat(40);
+        master.leadAlone("role:master\r\nslave0:ip=127.0.0.1,port=%d\r\nslave1:ip=127.0.0.1,port=%d\r\n"
+                .formatted(replicaPort, replicaPort + 1));
+        replica.copy(master);
+        foreign.write(1_000);
+        monitor();
+        Await.until(
+                "both follow",
+                () -> replica.leaderId().equals(master.id())
+                        && foreign.leaderId().equals(master.id()));
+
+        master.hangForClients();
+
+        Await.until("failover", () -> replica.leads() || foreign.leads());
+        assertTrue(replica.leads());
+    }
+
+    @Test
     void masterKeepsItsLeaseWhileItIsMonitoredUnderAnotherName() throws Exception {
         master.leadAlone("role:master");
         replica.leadAlone("role:master");

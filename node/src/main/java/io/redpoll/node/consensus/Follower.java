@@ -420,6 +420,11 @@ public final class Follower {
             reconnectToReplaceData();
             return;
         }
+        if (!isNamedByAddress() && !mayReplace() && check.isOfFormerShard(welcome)) {
+            LOG.log(Level.INFO, "The sentinels undo a REPLICAOF: the data of {0} replaces the data here", leader);
+            reconnectToReplaceData();
+            return;
+        }
         var loss = mayReplace() ? null : check.dataLoss(welcome, history);
         if (loss != null && node.allowsReplacement(leader, loss)) {
             wantsEverything = true;

@@ -95,6 +95,15 @@ public final class LeaderCheck {
         return welcome.getEpoch() < identity.promisedEpoch() ? olderEpoch(welcome) : riskToData(welcome, history);
     }
 
+    /// Whether the leader is of the shard that this node has left because of REPLICAOF.
+    boolean isOfFormerShard(Welcome welcome) {
+        var shardId = welcome.getShardId();
+        return !isInCluster
+                && !shardId.isEmpty()
+                && shardId.equals(identity.replacedShardId())
+                && !shardId.equals(identity.shardId());
+    }
+
     private String olderEpoch(Welcome welcome) {
         return "it leads in epoch " + welcome.getEpoch() + ", and epoch " + identity.promisedEpoch() + " is promised";
     }

@@ -192,6 +192,7 @@ public final class ShardRole {
                 .setPosition(EpochTables.position(journal))
                 .setCaughtUp(node.isCaughtUp())
                 .setNodeId(identity.nodeId())
+                .setShardId(identity.shardId())
                 .setIncarnation(incarnation)
                 .setKeys(node.keys())
                 .build();

@@ -26,7 +26,7 @@ public enum Diagnosis {
     /// All running nodes answer, and the master does not lead: after a creation, a restart of all nodes, or an
     /// interrupted election.
     ELECT,
-    /// The monitored master leads, but one of its replicas leads as well, in a newer epoch that no sentinel began. The
+    /// The monitored master leads, but one of its replicas has data of a newer epoch that no sentinel began. The
     /// cause is REPLICAOF NO ONE or a changed configuration. The master's data is kept.
     KEEP_MASTER,
     /// The master is objectively down, and every node that could replace it was started after the master had failed:
@@ -91,11 +91,13 @@ public enum Diagnosis {
         if (observation == null || master.down()) {
             return UNCLEAR;
         }
+        long since = leadsSince(observation.status());
         boolean usurped = shard.replicas().stream()
                 .map(verdicts)
                 .map(Verdict::observation)
-                .anyMatch(seen -> seen != null && leadsSince(seen.status()) > shard.epoch());
-        long since = leadsSince(observation.status());
+                .anyMatch(seen -> seen != null
+                        && (leadsSince(seen.status()) > shard.epoch()
+                                || (shard.plain() && dataEpoch(seen.status()) > since)));
         if (since >= shard.epoch() && !usurped) {
             return since > shard.epoch() ? ADOPT : WELL;
         }
@@ -155,7 +157,16 @@ public enum Diagnosis {
 
     /// The epoch that a node leads in; -1 if it does not lead, or claims an impossible epoch.
     public static long leadsSince(StatusReply status) {
+        return status.getRole() == Role.LEADER ? dataEpoch(status) : -1;
+    }
+
+    private static long dataEpoch(StatusReply status) {
         long epoch = status.getPosition().getEpoch();
-        return status.getRole() == Role.LEADER && Epochs.isPlausible(epoch) ? epoch : -1;
+        return Epochs.isPlausible(epoch) ? epoch : -1;
+    }
+
+    /// Whether a node leads, or led until it was restarted and is now waiting for an election.
+    static boolean isLastLeader(StatusReply status) {
+        return status.getRole() == Role.LEADER || status.getLeaderId().equals(status.getNodeId());
     }
 }

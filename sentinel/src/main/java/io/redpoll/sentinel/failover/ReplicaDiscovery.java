@@ -95,11 +95,11 @@ final class ReplicaDiscovery {
         }
         var status = observation.status();
         if (mayHaveLostWrites(status)) {
-            var master = status(shard, shard.master()).filter(ReplicaDiscovery::isLastLeader);
+            var master = status(shard, shard.master()).filter(Diagnosis::isLastLeader);
             if (master.isPresent()) {
                 learnMaster(shard, shard.master(), master.get(), Stream.empty());
             }
-        } else if (isLastLeader(status) || (isNew(status) && isMasterNew(shard))) {
+        } else if (Diagnosis.isLastLeader(status) || (isNew(status) && isMasterNew(shard))) {
             learn(shard, shard.master().toBuilder().setId(status.getNodeId()).build());
         } else if (!isNew(status)) {
             learnMasterOf(shard, status.getNodeId());
@@ -108,7 +108,7 @@ final class ReplicaDiscovery {
 
     /// Whether a restarted master waits for an election in which its replicas must take part.
     private static boolean mayHaveLostWrites(StatusReply status) {
-        return isLastLeader(status) && status.getRole() != Role.LEADER && !status.getCaughtUp();
+        return Diagnosis.isLastLeader(status) && status.getRole() != Role.LEADER && !status.getCaughtUp();
     }
 
     /// Replaces the node of `sentinel monitor` by a master. If that may have lost writes, its replicas are added at
@@ -143,11 +143,6 @@ final class ReplicaDiscovery {
                         .setReplacesSeed(true));
     }
 
-    /// Whether a node leads, or led until it was restarted and is now waiting for an election.
-    private static boolean isLastLeader(StatusReply status) {
-        return status.getRole() == Role.LEADER || status.getLeaderId().equals(status.getNodeId());
-    }
-
     private void learnMasterOf(Shard shard, String replicaId) throws IOException {
         var replica = shard.master();
         var text = shard.name() + ": " + replica.getHost() + ":" + replica.getPort() + " is a replica";
@@ -155,7 +150,7 @@ final class ReplicaDiscovery {
         if (address.isEmpty()) {
             return; // its INFO has not been read yet
         }
-        var status = status(shard, address.get()).filter(ReplicaDiscovery::isLastLeader);
+        var status = status(shard, address.get()).filter(Diagnosis::isLastLeader);
         if (status.isEmpty()) {
             if (isNewWarning(shard.name())) {
                 events.note(text + ", and the master that it names does not answer or does not lead");
