@@ -190,7 +190,7 @@ public final class ReplicationCommands implements Family {
                     throw CommandException.error("FAILOVER timeout must be greater than 0");
                 }
             } else if (word.is("TO") && i + 2 < call.count() && target == null) {
-                target = new HostAndPort(call.at(i + 1).toString(), (int) call.longAt(i + 2));
+                target = failoverTarget(call.at(i + 1).toString(), call.longAt(i + 2));
                 i += 2;
             } else if (word.is("FORCE") && !isForced) {
                 isForced = true;
@@ -226,7 +226,18 @@ public final class ReplicationCommands implements Family {
                 return replica;
             }
         }
-        throw CommandException.error("FAILOVER target HOST and PORT is not a replica.");
+        throw targetIsNoReplica();
+    }
+
+    private static HostAndPort failoverTarget(String host, long port) {
+        if (port != (int) port || !HostAndPort.isValid(host, (int) port)) {
+            throw targetIsNoReplica();
+        }
+        return new HostAndPort(host, (int) port);
+    }
+
+    private static CommandException targetIsNoReplica() {
+        return CommandException.error("FAILOVER target HOST and PORT is not a replica.");
     }
 
     final Command role = runs("role", NOSCRIPT, LOADING, STALE, FAST)

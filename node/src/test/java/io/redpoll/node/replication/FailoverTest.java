@@ -68,6 +68,7 @@ class FailoverTest {
         b.replicaOf(a);
         c.replicaOf(a);
         assertEquals("ERR FAILOVER target HOST and PORT is not a replica.", a.call("FAILOVER TO 127.0.0.1 1"));
+        assertEquals("ERR FAILOVER target HOST and PORT is not a replica.", a.call("FAILOVER TO 127.0.0.1 -1"));
         assertEquals(
                 "ERR FAILOVER with force option requires both a timeout and target HOST and IP.",
                 a.call("FAILOVER FORCE"));
