@@ -68,7 +68,10 @@ public final class DispatchContext implements AutoCloseable {
         this.logs = new CommandLogs(clock);
         this.monitors = new Monitors(clock);
         var disk = new DiskBackPressure(journal, state, pauses);
-        journal.file().onCongestion(() -> Thread.startVirtualThread(disk::reassess));
+        // A virtual thread could wait for a carrier while the journal fills the memory.
+        journal.file()
+                .onCongestion(
+                        () -> Thread.ofPlatform().name("slow disk").daemon().start(disk::reassess));
     }
 
     public void commands(CommandTable all) {
