@@ -79,6 +79,21 @@ class FailoverCommandsTest {
         await(replica, "ROLE", master + ", $connected");
     }
 
+    @Test
+    void replicasFindTheNewMasterIfTheSentinelForgetsThem() throws Exception {
+        int master = all.node("");
+        for (int i = 0; i < 3; i++) {
+            await(all.replicaOf(master, ""), "ROLE", "$connected");
+        }
+        int sentinel = all.sentinels(1, monitoring(master, 1)).getFirst();
+        await(sentinel, "INFO sentinel", "slaves=3");
+
+        assertEquals("+OK", ask(sentinel, "SENTINEL FAILOVER mymaster"));
+        assertEquals(":1", ask(sentinel, "SENTINEL RESET mymaster"));
+
+        await(sentinel, "INFO sentinel", "slaves=3");
+    }
+
     /// Runs a sentinel until it knows a replica, and returns its port.
     private int discoverAndStop(int master) throws Exception {
         int sentinel = all.sentinel(Ports.take(), "sentinel", monitoring(master, 1));

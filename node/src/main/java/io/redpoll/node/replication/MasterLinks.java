@@ -41,6 +41,7 @@ final class MasterLinks implements AutoCloseable {
     private volatile Consumer<Publication> onSaid = said -> {};
     private volatile @Nullable MasterLink current;
     private volatile boolean caughtUp;
+    private volatile long stoppedAtNs;
 
     MasterLinks(
             LocalData data,
@@ -59,6 +60,7 @@ final class MasterLinks implements AutoCloseable {
         this.redisMasters = redisMasters;
         this.lease = lease;
         this.dataLoss = dataLoss;
+        this.stoppedAtNs = data.time().nowNs();
     }
 
     /// Sets the listener for messages that are published on the master.
@@ -124,9 +126,15 @@ final class MasterLinks implements AutoCloseable {
             following.stop();
             dataLoss.reset();
             caughtUp = following.isCaughtUp();
+            stoppedAtNs = data.time().nowNs();
             current = null;
             data.state().master("");
         }
+    }
+
+    /// Whether there has been no link for this long.
+    boolean isStoppedFor(long ns) {
+        return current == null && data.time().nowNs() - stoppedAtNs > ns;
     }
 
     /// Whether this node has a complete copy of the shard's data as of some moment, however long ago.

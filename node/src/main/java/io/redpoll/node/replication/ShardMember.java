@@ -76,6 +76,9 @@ public final class ShardMember implements AutoCloseable {
     /// How long a hand-over waits for replicas to confirm earlier replies.
     private static final long CONFIRMATION_NS_MAX = TimeUnit.MILLISECONDS.toNanos(300);
 
+    /// How long a replica waits for the result of an election. SENTINEL RESET can make the sentinels forget it.
+    private static final long UNLINKED_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+
     /// The address that this node announces.
     ///
     /// @param host empty to use the address that others see
@@ -110,6 +113,7 @@ public final class ShardMember implements AutoCloseable {
     private final Failover failover;
     private final BooleanSupplier hasSentinels;
     private final Sessions sessions;
+    private volatile boolean isClosed;
 
     /// @param hasSentinels whether any sentinel monitors this node
     public ShardMember(
@@ -597,6 +601,9 @@ public final class ShardMember implements AutoCloseable {
             if (!data.state().isClusterEnabled() && !standalone.hasSentinels() && hasSentinels.getAsBoolean()) {
                 noteSentinels();
             }
+            if (isForgottenReplica()) {
+                followLastMaster();
+            }
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "Cannot update the replication state, trying again", e);
         }
@@ -612,6 +619,22 @@ public final class ShardMember implements AutoCloseable {
         if (master.current() == following) {
             following.replaced();
             standalone.remember(role.ledEpoch(), following.leader());
+        }
+    }
+
+    /// Whether an election has ended this replica's link, and no sentinel has named a master since.
+    private boolean isForgottenReplica() {
+        return !isClosed
+                && !data.state().isClusterEnabled()
+                && standalone.expectedMaster() != null
+                && master.isStoppedFor(UNLINKED_NS_MAX);
+    }
+
+    /// Connects as after a restart. If that master has become a replica, it names the new one.
+    private synchronized void followLastMaster() throws IOException {
+        var last = standalone.expectedMaster();
+        if (last != null && isForgottenReplica()) {
+            effects.followAndKeepClients(last.withId("").withoutReplacing());
         }
     }
 
@@ -738,6 +761,7 @@ public final class ShardMember implements AutoCloseable {
     @Override
     public void close() {
         synchronized (this) {
+            isClosed = true;
             master.stop();
             role.close();
             redisMasters.close();

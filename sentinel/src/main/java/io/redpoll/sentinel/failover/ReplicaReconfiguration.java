@@ -11,6 +11,7 @@ import io.redpoll.sentinel.health.Observation;
 import io.redpoll.sentinel.health.Verdict;
 import io.redpoll.sentinel.state.Shard;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -73,8 +74,11 @@ public final class ReplicaReconfiguration {
 
     /// Tells the given nodes to follow the master. Called after an election, when the last heartbeat results are out of
     /// date.
-    void settle(Shard shard, Collection<NodeEntry> followers) {
+    ///
+    /// @param formerMaster is told first, because replicas that are never told ask it for the new master
+    void settle(Shard shard, Collection<NodeEntry> followers, NodeEntry formerMaster) {
         followers.stream()
+                .sorted(Comparator.comparing(follower -> !follower.equals(formerMaster)))
                 .limit(shard.plain() ? shard.directives().parallelSyncs() : Integer.MAX_VALUE)
                 .forEach(follower -> tell(shard, follower));
     }

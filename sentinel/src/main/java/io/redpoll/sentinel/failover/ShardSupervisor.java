@@ -289,7 +289,7 @@ final class ShardSupervisor {
             }
         }
         events.note(name + " is led by " + leader.getHost() + ":" + leader.getPort() + " in epoch " + result.epoch());
-        group.state().shard(name).ifPresent(now -> following.settle(now, result.followers()));
+        group.state().shard(name).ifPresent(now -> following.settle(now, result.followers(), shard.master()));
         return true;
     }
 
