@@ -8,6 +8,7 @@ import io.redpoll.testing.Seed;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,7 +70,7 @@ class LatencyHistogramTest {
     void histogramsOfAThreadTakeLittleHeap() {
         long bytes = Allocations.bytesOf(() -> {
             for (int i = 0; i < 400; i++) {
-                LatencyHistogram.offHeap().add(1000, 1);
+                Objects.requireNonNull(LatencyHistogram.offHeap()).add(1000, 1);
             }
         });
         assertTrue(bytes < 1 << 20, bytes + " bytes");

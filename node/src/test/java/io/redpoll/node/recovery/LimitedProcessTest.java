@@ -117,10 +117,9 @@ class LimitedProcessTest {
     @ParameterizedTest
     @ValueSource(strings = {"EVAL \"return redis.call('SORT', 'list', 'BY', ARGV[1])\" 0", "SORT_RO list BY"})
     void expiredKeysOfASortPatternAddLittleToTheJournal(String sort) throws IOException {
-        var script = "EVAL \"local k = string.rep('k', 6e4) %s\" 0";
         assertEquals("+OK", client.ask("DEBUG SET-ACTIVE-EXPIRE 0"));
-        client.ask(script.formatted(
-                "for i = 1, 100 do redis.call('RPUSH', 'list', i) redis.call('SET', k .. i, 1, 'PX', 1) end"));
+        client.ask("EVAL \"local k = string.rep('k', 6e4) for i = 1, 100 do"
+                + " redis.call('RPUSH', 'list', i) redis.call('SET', k .. i, 1, 'PX', 1) end\" 0");
         client.ask("SET last 1 PX 1");
         Await.until("the keys have expired", () -> client.ask("EXISTS last").equals(":0"));
         long before = client.info("master_repl_offset");
