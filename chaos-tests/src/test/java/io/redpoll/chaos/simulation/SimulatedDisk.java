@@ -142,7 +142,8 @@ final class SimulatedDisk implements Disk {
     private void cutDamagedFile(ToIntFunction<Damage> keptBytes) {
         var found = damage;
         if (found != null) {
-            Objects.requireNonNull(names.get(found.path())).truncate(keptBytes.applyAsInt(found));
+            var file = Objects.requireNonNull(names.get(found.path()));
+            file.truncate(Math.min(file.length, keptBytes.applyAsInt(found))); // a power failure may have cut it
             damage = null;
         }
     }
