@@ -83,7 +83,7 @@ final class ClusterParts implements AutoCloseable {
         oldCopies = new StaleKeyCleaner(dispatch);
         slotReceiver = new SlotReceiver(dispatch, oldCopies, control::takeNow, member::isSafe);
         formerSlots = new ReturningSlotGuard(state, peers, dispatch.keyspace(), slotReceiver::deleteCopies);
-        joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots, member::shardOfKeys);
+        joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots, member::shardId);
         readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
                 state, control, peers, formerSlots, dispatch.keyspace(), dispatch.keysInTransit()::hasAnyIn, clock);

@@ -79,7 +79,7 @@ class BrokenRulesTest {
 
     @Test
     void promisesAreNotForced() {
-        assertFound(182, new Interference() {
+        assertFound(896, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
                 return file.endsWith("node.state");
@@ -128,7 +128,7 @@ class BrokenRulesTest {
 
     @Test
     void votersAreRemovedWithoutAskingTheMaster() {
-        assertFound(182, new Interference() {
+        assertFound(216, new Interference() {
             @Override
             @Nullable
             AgreeReply assumedReply(Shard shard) {

@@ -96,11 +96,14 @@ final class Operator {
         world.after(world.milliseconds(0, 100), () -> add(machine));
     }
 
-    /// CLUSTER MEET, which gives the node a shard of its own, and then CLUSTER REPLICATE.
+    /// CLUSTER MEET, which gives a new or reset node a shard of its own, and then CLUSTER REPLICATE.
     private void add(Machine machine) {
         var process = machine.process();
         if (process != null && !isInMap(machine)) {
-            propose(Proposal.newBuilder().setMeet(AddNode.newBuilder().setNode(process.entry())));
+            propose(Proposal.newBuilder()
+                    .setMeet(AddNode.newBuilder()
+                            .setNode(process.entry())
+                            .setFormerShardId(process.identity().shardId())));
         }
         world.after(world.milliseconds(20, 50), () -> replicate(machine));
     }

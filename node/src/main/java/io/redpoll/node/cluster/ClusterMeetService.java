@@ -74,22 +74,22 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private final SentinelHosting hosting;
     private final PeerChannels peers;
     private final ReturningSlotGuard formerSlots;
-    private final Supplier<String> shardOfKeys;
+    private final Supplier<String> shardId;
 
-    /// @param shardOfKeys the id of the shard whose keys this node has; empty if it has none
+    /// @param shardId the id of this node's last shard; empty if the node is new or was reset
     public ClusterMeetService(
             ServingState state,
             ControlLink control,
             SentinelHosting hosting,
             PeerChannels peers,
             ReturningSlotGuard formerSlots,
-            Supplier<String> shardOfKeys) {
+            Supplier<String> shardId) {
         this.state = state;
         this.control = control;
         this.hosting = hosting;
         this.peers = peers;
         this.formerSlots = formerSlots;
-        this.shardOfKeys = shardOfKeys;
+        this.shardId = shardId;
         control.onMap(hosting::mapChanged);
     }
 
@@ -188,7 +188,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// This node with the slots that it was given.
     private AddNode asNewNode() {
-        var node = AddNode.newBuilder().setNode(control.self()).setFormerShardId(shardOfKeys.get());
+        var node = AddNode.newBuilder().setNode(control.self()).setFormerShardId(shardId.get());
         var draft = state.slots().shardOfNode(state.slots().self());
         if (draft != null) {
             node.setShard(draft);

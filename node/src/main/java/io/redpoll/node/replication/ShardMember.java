@@ -698,11 +698,6 @@ public final class ShardMember implements AutoCloseable {
         return identity.shardId();
     }
 
-    /// Like [#shardId()], but empty if this node has no keys.
-    public String shardOfKeys() {
-        return data.keys() == 0 ? "" : identity.shardId();
-    }
-
     /// Whether the journal up to a position would survive a crash of this node: it is as durable here as
     /// configured, and a replica that can be elected has it. If the cluster map lists no replicas, the append-only
     /// file must have it, if there is one.

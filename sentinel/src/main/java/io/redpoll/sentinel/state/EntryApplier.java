@@ -201,8 +201,9 @@ final class EntryApplier {
             locate(Locate.newBuilder().setNode(node).build());
             return;
         }
+        boolean mayReturn = !add.hasShard() && !add.getFormerShardId().isEmpty();
         for (var former : map.getShardsBuilderList()) {
-            if (!add.hasShard() && former.getId().equals(add.getFormerShardId())) {
+            if (mayReturn && former.getId().equals(add.getFormerShardId())) {
                 addNode(node);
                 former.addReplicas(node.getId());
                 return;
