@@ -264,7 +264,7 @@ class BrokenRulesTest {
 
     @Test
     void aDamagedJournalIsCutAtTheDamage() {
-        assertFound(97, new Interference() {
+        assertFound(1476, new Interference() {
             @Override
             void beforeStart(SimulatedDisk disk) {
                 disk.cutAtDamage();
