@@ -93,7 +93,7 @@ public final class BitFieldCommands implements Family {
             boolean isSet = options.is("SET");
             boolean isIncrement = options.is("INCRBY");
             int type = type(options.value());
-            long offset = offset(call, options.value(), type);
+            long offset = offset(options.value(), type);
             if (isSet || isIncrement) {
                 isChanged |= write(call, value, type, offset, options.number(), isSet, overflow);
             } else {
@@ -118,7 +118,7 @@ public final class BitFieldCommands implements Family {
         get(call);
     }
 
-    /// Checks all operations.
+    /// Checks all operations. Only this pass reads the limit, which CONFIG SET may lower after the first write.
     ///
     /// @return how many bits of the value the writes need; 0 if there are none
     private long check(Call call) {
@@ -134,7 +134,7 @@ public final class BitFieldCommands implements Family {
                 throw SYNTAX;
             }
             int type = type(options.value());
-            long offset = offset(call, options.value(), type);
+            long offset = BitmapCommands.requireOffset(call, offset(options.value(), type), bytesMax);
             if (isWrite) {
                 reach = Math.max(reach, offset + Math.abs(type));
                 options.number();
@@ -155,7 +155,7 @@ public final class BitFieldCommands implements Family {
                 continue;
             }
             int type = type(options.value());
-            long offset = offset(call, options.value(), type);
+            long offset = offset(options.value(), type);
             call.reply().integer(value == null ? 0 : number(value, type, offset));
             count++;
         }
@@ -238,7 +238,7 @@ public final class BitFieldCommands implements Family {
     }
 
     /// Parses an offset and returns it in bits. An offset that begins with `#` is multiplied by the width of the type.
-    private long offset(Call call, Slice text, int type) {
+    private static long offset(Slice text, int type) {
         int sign = text.length() > 0 && text.at(0) == '#' ? 1 : 0;
         long address = text.address() + sign;
         int length = text.length() - sign;
@@ -249,7 +249,7 @@ public final class BitFieldCommands implements Family {
         if (sign == 1 && Math.multiplyHigh(number, Math.abs(type)) != 0) {
             throw BIT_OFFSET_OUT_OF_RANGE;
         }
-        return BitmapCommands.requireOffset(call, sign == 1 ? number * Math.abs(type) : number, bytesMax);
+        return sign == 1 ? number * Math.abs(type) : number;
     }
 
     private static Overflow overflow(Slice word) {
