@@ -60,8 +60,15 @@ final class SessionWatches {
         }
     }
 
+    /// Adds the slots of the watched keys to those that EXEC locks, so that none changes after it was checked.
+    void addSlots(Transaction transaction) {
+        if (transaction.watched() > 0) {
+            watches.forEachSlot(transaction, held::add);
+        }
+    }
+
     /// Whether a watched key may have changed on another node, because its slot moves or has moved there. The
-    /// slots of the transaction's own keys are locked.
+    /// slots of the watched keys are locked.
     boolean hasLostWatchedKey(Transaction transaction) {
         var now = state.slots();
         return transaction.watched() > 0

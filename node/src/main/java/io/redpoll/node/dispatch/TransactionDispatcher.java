@@ -146,7 +146,7 @@ final class TransactionDispatcher {
         boolean runsAgain = false;
         running = true;
         try {
-            lock(session);
+            lock(session, transaction);
             dispatcher.afterLocking();
             long nowMs = dispatcher.nowMs();
             if (transaction.isOvertaken(nowMs) || watchedKeys.hasLostWatchedKey(transaction.watcher())) {
@@ -186,8 +186,8 @@ final class TransactionDispatcher {
         dispatcher.handoff().begin();
     }
 
-    /// Takes the locks of all keys of the queue, or all locks if one of its commands uses other keys as well.
-    private void lock(Session session) {
+    /// Takes the locks of all queued and watched keys, or all locks if a command uses other keys as well.
+    private void lock(Session session, Transaction transaction) {
         held.begin();
         boolean everything = false;
         boolean mayReplicate = false;
@@ -212,6 +212,7 @@ final class TransactionDispatcher {
             access.holdsAllLocks(true);
             dispatcher.router().requireNothingFrozen();
         } else {
+            watchedKeys.addSlots(transaction.watcher());
             held.lockAdded();
         }
         if (mayReplicate && state.is(ServingState.STANDS_STILL)) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /// Which transactions watch which keys (WATCH).
@@ -108,6 +109,12 @@ final class Watches {
     synchronized boolean isAny(Transaction transaction, BiPredicate<Integer, Slice> condition) {
         return keysOfTransaction.getOrDefault(transaction, List.of()).stream()
                 .anyMatch(watched -> condition.test(watched.db, nameBytes.of(watched.name)));
+    }
+
+    synchronized void forEachSlot(Transaction transaction, IntConsumer action) {
+        for (var watched : keysOfTransaction.getOrDefault(transaction, List.of())) {
+            action.accept(nameBytes.of(watched.name).slot());
+        }
     }
 
     /// Called when all data was replaced.
