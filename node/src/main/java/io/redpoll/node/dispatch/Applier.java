@@ -522,7 +522,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     @Override
-    public void changed() {}
+    public void changed() {
+        keyspace.countChange();
+    }
 
     @Override
     public void runQueued(Session queueing) {

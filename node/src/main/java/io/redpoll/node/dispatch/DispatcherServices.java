@@ -232,6 +232,7 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void changed() {
+        keyspace.countChange();
         execution.changedMore();
     }
 

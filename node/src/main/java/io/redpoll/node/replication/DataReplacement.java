@@ -98,6 +98,7 @@ final class DataReplacement {
         data.cuts().beginApplying();
         try {
             data.keyspace().swapWith(fresh, () -> {
+                data.keyspace().countChange();
                 replacementOfLibraries.run();
                 resetJournal.run();
                 data.recovery().missingWrites().clear();

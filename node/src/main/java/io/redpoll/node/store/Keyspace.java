@@ -47,7 +47,7 @@ public final class Keyspace {
     private final Set<Access> accesses = ConcurrentHashMap.newKeySet();
     private final Reclaimer reclaimer;
 
-    /// The number of changes made by flushes, and through [Access] objects that have been closed.
+    /// The number of changes without an [Access], and through those that have been closed.
     private final LongAdder otherChanges = new LongAdder();
     private final AtomicLong flushes = new AtomicLong();
 
@@ -360,6 +360,12 @@ public final class Keyspace {
             running.beforeExchange(one, other);
         }
         first.exchange(second);
+        countChange();
+    }
+
+    /// Adds to [#changes()] for a change that concerns no single key. Safe for any thread.
+    public void countChange() {
+        otherChanges.increment();
     }
 
     /// Replaces all content by that of another keyspace with the same allocator. No other thread may use the other

@@ -195,6 +195,16 @@ class RdbFileTest {
     }
 
     @Test
+    void swapdbAndFunctionsCountForSavePoints() throws IOException {
+        try (var node = node("--save", "1 2");
+                var peer = new RespClient(node.port())) {
+            peer.ask("SWAPDB 0 1");
+            peer.ask("FUNCTION FLUSH");
+            Await.info(peer, "persistence", "rdb_saves:1");
+        }
+    }
+
+    @Test
     void whileSavingFailsWritesAreRefusedAndSoIsShutdown() throws IOException {
         try (var node = node("--dbfilename", "data.rdb", "--save", "3600 1000000");
                 var peer = new RespClient(node.port())) {
