@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.Slab;
@@ -53,6 +54,7 @@ public final class Access {
     private long nowMs;
     private int clock;
     private boolean countsUses;
+    private EncodingConfig encodings;
     private int changes;
     private long changesBefore;
     private int hits;
@@ -61,22 +63,23 @@ public final class Access {
     Access(Keyspace keyspace, KeyspaceConfig config, Slab slab) {
         this.keyspace = keyspace;
         this.config = config;
+        this.encodings = config.encodings();
         this.touchPass = new Prefetcher(slab);
         this.cache = slab.cache();
         this.table = new KeyTable(this, keyspace, cache, keyspace.database(0));
         this.strings = new Strings(this, table);
         this.bitmaps = new Bitmaps(this, table, cache, strings);
-        this.hyperLogLogs = new HyperLogLogs(this, table, strings, config);
+        this.hyperLogLogs = new HyperLogLogs(this, table, strings);
         this.members = MemberTable.segments(cache);
         this.fieldExpiry = new FieldExpiry(this, table, cache, members);
-        this.hashes = new Hashes(this, table, cache, members, config);
-        this.sets = new Sets(this, table, cache, members, config);
-        this.otherSets = new Sets(this, table, cache, members, config);
+        this.hashes = new Hashes(this, table, cache, members);
+        this.sets = new Sets(this, table, cache, members);
+        this.otherSets = new Sets(this, table, cache, members);
         this.setBuilder = new SetBuilder(this, table, cache, members);
-        this.streams = new Streams(this, table, cache, config);
-        this.keys = new Keys(this, table, cache, keyspace, config);
-        this.lists = new Lists(this, table, cache, config);
-        this.sortedSets = new SortedSets(this, table, cache, members, config);
+        this.streams = new Streams(this, table, cache);
+        this.keys = new Keys(this, table, cache, keyspace);
+        this.lists = new Lists(this, table, cache);
+        this.sortedSets = new SortedSets(this, table, cache, members);
         this.eviction = new Eviction(keyspace, config, this, table);
         this.expiry = new Expiry(keyspace, this, table);
     }
@@ -94,6 +97,7 @@ public final class Access {
         if (database != table.database().number) {
             table.choose(keyspace.database(database));
         }
+        encodings = config.encodings();
         boolean policyCounts = config.policy().countsUses();
         if (nowMs != this.nowMs || nowMs == BEFORE_ALL || policyCounts != countsUses) {
             this.nowMs = nowMs;
@@ -101,6 +105,11 @@ public final class Access {
             countsUses = policyCounts;
             clock = countsUses ? Frequency.initial(time) : KeyRecord.clockOf(time);
         }
+    }
+
+    /// The limits when the command began. Values are sized by them, so CONFIG SET must not change them half-way.
+    EncodingConfig encodings() {
+        return encodings;
     }
 
     /// Switches to another database, without resetting the count of changes.

@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
@@ -43,7 +42,6 @@ public final class Hashes {
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final KeyspaceConfig config;
     private final MemberTable members;
     private final SplittableRandom random = new SplittableRandom();
     private final ListpackText fieldText = new ListpackText();
@@ -68,11 +66,10 @@ public final class Hashes {
 
     private int changes;
 
-    Hashes(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments, KeyspaceConfig config) {
+    Hashes(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
         this.access = access;
         this.table = table;
         this.cache = cache;
-        this.config = config;
         this.members = new MemberTable(cache, segments);
     }
 
@@ -322,7 +319,7 @@ public final class Hashes {
 
     /// Whether the hash can stay packed with this field.
     private boolean fits(Slice name, Slice newValue) {
-        var limits = config.encodings();
+        var limits = access.encodings();
         return name.length() <= limits.hashValueBytesMax()
                 && newValue.length() <= limits.hashValueBytesMax()
                 && Listpack.mayGrow(Listpack.bytes(packed()), name.length() + (long) newValue.length(), 2)

@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.lang.foreign.Arena;
@@ -18,7 +17,6 @@ public final class HyperLogLogs {
     private final Access access;
     private final KeyTable table;
     private final Strings strings;
-    private final KeyspaceConfig config;
     private final HyperLogLogSketch sketch = new HyperLogLogSketch();
     private final int[] histogram = new int[64];
     private @Nullable MemorySegment memory;
@@ -27,11 +25,10 @@ public final class HyperLogLogs {
     private final Slice cache = new Slice();
     private boolean isChanged;
 
-    HyperLogLogs(Access access, KeyTable table, Strings strings, KeyspaceConfig config) {
+    HyperLogLogs(Access access, KeyTable table, Strings strings) {
         this.access = access;
         this.table = table;
         this.strings = strings;
-        this.config = config;
     }
 
     /// The registers if the string is a HyperLogLog; otherwise the string itself. Needs no lock.
@@ -219,7 +216,7 @@ public final class HyperLogLogs {
     }
 
     private int bytesMax() {
-        return (int) Math.min(config.encodings().hyperLogLogBytesMax(), Integer.MAX_VALUE);
+        return (int) Math.min(access.encodings().hyperLogLogBytesMax(), Integer.MAX_VALUE);
     }
 
     private long read(Slice key) {

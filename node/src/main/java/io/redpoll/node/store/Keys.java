@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
@@ -23,16 +22,14 @@ public final class Keys {
     private final SlabCache cache;
     private final Keyspace keyspace;
     private final Scan scan;
-    private final KeyspaceConfig config;
     private final ElementIterator elements = new ElementIterator();
     private final Snapshot.Views views = new Snapshot.Views();
 
-    Keys(Access access, KeyTable table, SlabCache cache, Keyspace keyspace, KeyspaceConfig config) {
+    Keys(Access access, KeyTable table, SlabCache cache, Keyspace keyspace) {
         this.access = access;
         this.table = table;
         this.cache = cache;
         this.keyspace = keyspace;
-        this.config = config;
         this.scan = new Scan(access, table, keyspace.locks());
     }
 
@@ -313,7 +310,7 @@ public final class Keys {
 
     /// Whether this hash with expiring fields is small enough that Redis would store it in a listpack.
     private boolean isSmall(long record) {
-        var limits = config.encodings();
+        var limits = access.encodings();
         var fields = elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record));
         if (fields.count() > limits.hashEntriesMax()) {
             return false;

@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
@@ -20,7 +19,6 @@ public final class Lists {
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final KeyspaceConfig config;
     private final ChunkChain chain;
     private final ListCursor cursor = new ListCursor();
     private final ListpackText text = new ListpackText();
@@ -34,11 +32,10 @@ public final class Lists {
     private int changes;
     private boolean shrunk;
 
-    Lists(Access access, KeyTable table, SlabCache cache, KeyspaceConfig config) {
+    Lists(Access access, KeyTable table, SlabCache cache) {
         this.access = access;
         this.table = table;
         this.cache = cache;
-        this.config = config;
         this.chain = new ChunkChain(cache);
     }
 
@@ -72,7 +69,7 @@ public final class Lists {
     }
 
     private void openChain() {
-        var limits = config.encodings();
+        var limits = access.encodings();
         chain.open(KeyRecord.valueAddress(record), limits.listNodeBytesMax(), limits.listNodeEntriesMax());
     }
 
@@ -157,7 +154,7 @@ public final class Lists {
     /// As in Redis: whether the list can stay packed with this element, without counting the header of its entry
     /// (t_list.c, listTypeTryConvertListpack).
     private boolean fits(Slice value) {
-        var limits = config.encodings();
+        var limits = access.encodings();
         return Listpack.bytes(value()) + (long) value.length() <= limits.listNodeBytesMax()
                 && Listpack.count(value()) < limits.listNodeEntriesMax();
     }
@@ -189,7 +186,7 @@ public final class Lists {
     /// may be. The margin keeps the encoding from changing too often, as in Redis (t_list.c,
     /// listTypeTryConvertQuicklist).
     private void packIfShort() {
-        var limits = config.encodings();
+        var limits = access.encodings();
         long only = ChunkChain.head(value());
         if (ChunkChain.chunks(value()) != 1) {
             return;

@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Slice;
 
@@ -15,7 +14,6 @@ public final class ScoredResult implements AutoCloseable {
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final KeyspaceConfig config;
     private final ScoredTable members;
     private final ScoredPack pack = new ScoredPack();
     private final TreeCursor cursor = new TreeCursor();
@@ -23,11 +21,10 @@ public final class ScoredResult implements AutoCloseable {
     private long home;
     private boolean begun;
 
-    ScoredResult(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments, KeyspaceConfig config) {
+    ScoredResult(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
         this.access = access;
         this.table = table;
         this.cache = cache;
-        this.config = config;
         this.members = new ScoredTable(cache, segments);
     }
 
@@ -107,13 +104,13 @@ public final class ScoredResult implements AutoCloseable {
         }
         long bytes = Listpack.EMPTY_BYTES;
         long longest = 0;
-        if (mayPack(config, count)) {
+        if (SortedSets.fits(access.encodings(), count, 0)) {
             for (boolean there = members.atRank(0, cursor); there; there = cursor.next()) {
                 bytes += pack.bytes(member(), score());
                 longest = Math.max(longest, view.length());
             }
         }
-        if (SortedSets.fits(config, count, longest) && bytes <= Listpack.BYTES_MAX) {
+        if (SortedSets.fits(access.encodings(), count, longest) && bytes <= Listpack.BYTES_MAX) {
             storePacked(place(record, key, SortedSets.PACKED, (int) bytes));
         } else {
             members.moveTo(place(record, key, SortedSets.SKIPLIST, ScoredTable.HOME_BYTES));
@@ -121,10 +118,6 @@ public final class ScoredResult implements AutoCloseable {
         }
         access.changed(key, event);
         return count;
-    }
-
-    private static boolean mayPack(KeyspaceConfig config, int count) {
-        return SortedSets.fits(config, count, 0);
     }
 
     /// Stores a value in the key's record, which is created or replaced; returns the address of the value.

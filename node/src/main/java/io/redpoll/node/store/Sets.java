@@ -1,6 +1,5 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Numbers;
@@ -24,7 +23,6 @@ public final class Sets {
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final KeyspaceConfig config;
     private final MemberTable members;
     private final SplittableRandom random = new SplittableRandom();
     private final ListpackText text = new ListpackText();
@@ -38,11 +36,10 @@ public final class Sets {
     private int changes;
     private boolean isCleared;
 
-    Sets(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments, KeyspaceConfig config) {
+    Sets(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
         this.access = access;
         this.table = table;
         this.cache = cache;
-        this.config = config;
         this.members = new MemberTable(cache, segments);
     }
 
@@ -160,7 +157,7 @@ public final class Sets {
     }
 
     private void create(Slice first) {
-        int newKind = first.isLong() && config.encodings().setIntegersMax() > 0 ? NUMBERS : PACKED;
+        int newKind = first.isLong() && access.encodings().setIntegersMax() > 0 ? NUMBERS : PACKED;
         int bytes = newKind == NUMBERS ? Intset.emptyBytes() : Listpack.EMPTY_BYTES;
         table.create(key, newKind, bytes, Strings.NO_EXPIRY);
         point(table.find(key));
@@ -173,20 +170,20 @@ public final class Sets {
 
     /// Whether a set with this many members always needs a table.
     boolean isLarge(int members) {
-        var limits = config.encodings();
+        var limits = access.encodings();
         return members > limits.setIntegersMax() && members > limits.setEntriesMax();
     }
 
     private boolean fitsNumbers(Slice name) {
         return name.isLong()
-                && count() < config.encodings().setIntegersMax()
+                && count() < access.encodings().setIntegersMax()
                 && Intset.bytesWith(value(), name.toLong()) <= Listpack.BYTES_MAX;
     }
 
     /// Whether the set can be packed with one more member. An intset can become a listpack only if the size limit for
     /// members allows the text of any `long`.
     private boolean fitsPacked(Slice name) {
-        var limits = config.encodings();
+        var limits = access.encodings();
         return count() < limits.setEntriesMax()
                 && name.length() <= limits.setValueBytesMax()
                 && (kind != NUMBERS || limits.setValueBytesMax() >= Numbers.LONG_LENGTH_MAX)

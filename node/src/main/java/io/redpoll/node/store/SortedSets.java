@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Doubles;
 import io.redpoll.proto.bytes.Memory;
@@ -28,7 +28,6 @@ public final class SortedSets {
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final KeyspaceConfig config;
     private final ScoredPack pack = new ScoredPack();
     private final ScoredTable members;
     private final ScoredSources sources;
@@ -49,14 +48,13 @@ public final class SortedSets {
     private boolean begun;
 
     /// @param segments the result of [MemberTable#segments(SlabCache)]
-    SortedSets(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments, KeyspaceConfig config) {
+    SortedSets(Access access, KeyTable table, SlabCache cache, SegmentedHashTable segments) {
         this.access = access;
         this.table = table;
         this.cache = cache;
-        this.config = config;
         this.members = new ScoredTable(cache, segments);
         this.sources = new ScoredSources(access, cache, segments);
-        this.result = new ScoredResult(access, table, cache, segments, config);
+        this.result = new ScoredResult(access, table, cache, segments);
     }
 
     /// An empty list of sources. It is independent of the opened sorted set.
@@ -244,7 +242,7 @@ public final class SortedSets {
 
     private void putPacked(Slice name, double score) {
         long entry = ScoredPack.find(value(), name);
-        boolean stays = entry != 0 || fits(config, ScoredPack.count(value()) + 1L, name.length());
+        boolean stays = entry != 0 || fits(access.encodings(), ScoredPack.count(value()) + 1L, name.length());
         if (!stays || !Listpack.mayGrow(Listpack.bytes(value()), name.length() + (long) Doubles.LENGTH_MAX, 2)) {
             unpack();
             members.put(name, score);
@@ -260,8 +258,7 @@ public final class SortedSets {
     }
 
     /// Whether a sorted set with this many members, of at most this many bytes each, is packed.
-    static boolean fits(KeyspaceConfig config, long count, long nameBytes) {
-        var limits = config.encodings();
+    static boolean fits(EncodingConfig limits, long count, long nameBytes) {
         return count <= limits.sortedSetEntriesMax() && nameBytes <= limits.sortedSetValueBytesMax();
     }
 

@@ -1,7 +1,6 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
-import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
@@ -34,7 +33,6 @@ public final class Streams {
     private final Access access;
     private final KeyTable table;
     private final SlabCache cache;
-    private final KeyspaceConfig config;
     private final CountedTree tree;
     private final TreeCursor cursor = new TreeCursor();
     private final StreamContent content = new StreamContent();
@@ -54,11 +52,10 @@ public final class Streams {
     private long chunkMs;
     private long chunkSeq;
 
-    Streams(Access access, KeyTable table, SlabCache cache, KeyspaceConfig config) {
+    Streams(Access access, KeyTable table, SlabCache cache) {
         this.access = access;
         this.table = table;
         this.cache = cache;
-        this.config = config;
         this.tree = new CountedTree(cache, 16);
         this.groups = new StreamGroups(this, cache, tree);
         this.producerIds = new ProducerIds(this, cache, tree);
@@ -138,7 +135,7 @@ public final class Streams {
 
     /// The limits for the size of chunks.
     public EncodingConfig limits() {
-        return config.encodings();
+        return access.encodings();
     }
 
     /// The time of the command, or the current time during replay. Used for the times at which consumers were last
@@ -224,7 +221,7 @@ public final class Streams {
     }
 
     private boolean isFull(long textBytes, int pairs) {
-        EncodingConfig limits = config.encodings();
+        EncodingConfig limits = access.encodings();
         long bytesMax = limits.streamNodeBytesMax();
         long entriesMax = limits.streamNodeEntriesMax();
         return (bytesMax > 0 && Listpack.bytes(chunk) + textBytes >= bytesMax)

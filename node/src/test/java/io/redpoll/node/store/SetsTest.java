@@ -182,4 +182,14 @@ class SetsTest {
             return 0;
         });
     }
+
+    @Test
+    void commandKeepsTheLimitsWithWhichItBegan() {
+        assertEquals("listpack", store.with("set", key -> {
+            store.limits("set-max-listpack-entries", 0);
+            sets.claim(key);
+            sets.add(Slice.of("member"));
+            return store.access.keys().encoding(key);
+        }));
+    }
 }
