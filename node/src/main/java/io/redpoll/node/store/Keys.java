@@ -251,7 +251,7 @@ public final class Keys {
         table.removeMoved();
         access.changed(key, Event.MOVE_FROM);
         access.choose(toDatabase);
-        access.tell(key, Event.MOVE_TO);
+        access.changed(key, Event.MOVE_TO);
         access.choose(here);
         return true;
     }

@@ -465,4 +465,22 @@ class TransactionCommandsTest {
                 < +OK
                 """);
     }
+
+    @Test
+    void keyThatIsMovedIntoTheWatchedDatabaseStopsExec() {
+        transcript("""
+                > SELECT 1
+                < +OK
+                > WATCH a
+                < +OK
+                b> SET a 1
+                b< +OK
+                b> MOVE a 1
+                b< :1
+                > MULTI
+                < +OK
+                > EXEC
+                < $nil
+                """);
+    }
 }
