@@ -160,7 +160,8 @@ public enum Diagnosis {
         return status.getRole() == Role.LEADER ? dataEpoch(status) : -1;
     }
 
-    private static long dataEpoch(StatusReply status) {
+    /// The epoch of a node's last record; -1 if it is impossible.
+    static long dataEpoch(StatusReply status) {
         long epoch = status.getPosition().getEpoch();
         return Epochs.isPlausible(epoch) ? epoch : -1;
     }

@@ -74,6 +74,10 @@ final class HandOver {
         if (request.getForce()) {
             return prepareForced(shard);
         }
+        if (shard.plain() && hasDivergedReplica(shard)) {
+            obstacle = "NOGOODSLAVE a replica has other data after a manual REPLICAOF, try again";
+            return false;
+        }
         successor = choose(shard).orElse(null);
         if (successor == null) {
             obstacle = "NOGOODSLAVE No suitable replica to promote";
@@ -99,6 +103,14 @@ final class HandOver {
             obstacle = "the master does not answer: " + PeerErrors.reason(unanswered);
             return false;
         }
+    }
+
+    /// Such a replica would win the election by its epoch. The supervisor soon makes it follow the master again.
+    private boolean hasDivergedReplica(Shard shard) {
+        return shard.epoch() > 0
+                && shard.replicas().stream()
+                        .flatMap(replica -> status(shard, replica).stream())
+                        .anyMatch(status -> Diagnosis.dataEpoch(status) > shard.epoch());
     }
 
     /// Right after a failover, `parallel-syncs` may have kept a replica from following the new master so far.

@@ -266,20 +266,19 @@ final class ReplicaDiscovery {
         } else if (isNewWarning(shard.name() + replica.getId())) {
             events.warn(shard.name() + ": cannot monitor replica " + address.getHost() + ":" + address.getPort()
                     + ": its id " + replica.getId()
-                    + " is that of a master, or of another running node. If that master is gone, use SENTINEL REMOVE");
+                    + " is that of a master, or of another master's replica. If that master is gone, use"
+                    + " SENTINEL REMOVE; if the replica has moved, SENTINEL RESET");
         }
     }
 
-    /// Whether a listed replica has the id of a master, or of a running node of another master at another address.
-    /// Nodes are watched by id, so the replica's heartbeats would count for that node.
+    /// Whether a listed replica has the id of a master, or of a running node of another master. Nodes are
+    /// watched by id, so its heartbeats would count for that node, and both masters would claim it.
     private boolean isImpostor(NodeEntry replica, Shard shard, Shard other) {
         if (other.master().getId().equals(replica.getId())) {
             return true;
         }
         return !other.master().getId().equals(shard.master().getId())
                 && other.node(replica.getId())
-                        .filter(known ->
-                                !known.getHost().equals(replica.getHost()) || known.getPort() != replica.getPort())
                         .filter(known -> !health.of(known, other).down())
                         .isPresent();
     }
