@@ -225,7 +225,8 @@ public final class Node implements AutoCloseable {
         dispatch = new DispatchContext(
                 state, keyspace, journal, clock, counters, new KeyChangeListeners(notifications, tracking));
 
-        persistence = new PersistenceParts(config, keyspaceConfig, dispatch, disk, reserve, slab, fatal);
+        persistence =
+                new PersistenceParts(config, identity::shardId, keyspaceConfig, dispatch, disk, reserve, slab, fatal);
         expirer = new Expirer(dispatch, MonotonicClock.SYSTEM);
         config.follow(KeyspaceDirectives::maxmemoryBytes, next -> expirer.wake());
         defragmenter =

@@ -28,6 +28,7 @@ import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// The parts that load the keyspace from files and write it to them: the append-only file, its rewrites, and snapshots.
 final class PersistenceParts implements AutoCloseable {
@@ -44,6 +45,7 @@ final class PersistenceParts implements AutoCloseable {
     /// @param fatal called if writing the append-only file fails: no write must be acknowledged after that
     PersistenceParts(
             Config config,
+            Supplier<String> shardId,
             KeyspaceConfig keyspaceConfig,
             DispatchContext dispatch,
             Disk disk,
@@ -57,6 +59,7 @@ final class PersistenceParts implements AutoCloseable {
         var keyspace = dispatch.keyspace();
         var clock = dispatch.clock();
         recovery = new Recovery(
+                shardId,
                 JournalDirectives.of(config),
                 () -> SnapshotConfig.of(config),
                 new TimedDisk(disk, dispatch.logs().latency, () -> journal.fsync() == JournalConfig.Fsync.ALWAYS),

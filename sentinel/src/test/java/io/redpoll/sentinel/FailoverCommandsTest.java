@@ -94,6 +94,39 @@ class FailoverCommandsTest {
         await(sentinel, "INFO sentinel", "slaves=3");
     }
 
+    @Test
+    void replicaGetsAllDataOfAnotherMasterThatTheSameSentinelHasAppointed() throws Exception {
+        int first = all.replicaOf(1, "");
+        int second = all.replicaOf(1, "");
+        ask(first, "REPLICAOF 127.0.0.1 " + all.replicaOf(first, ""));
+        ask(second, "REPLICAOF 127.0.0.1 " + all.replicaOf(second, ""));
+        all.sentinels(1, monitoring(first, 1) + " --sentinel monitor second 127.0.0.1 " + second + " 1");
+        for (int master : List.of(first, second)) {
+            await(master, "INFO replication", "state=online");
+            assertEquals("+OK", ask(master, "SET key " + master));
+        }
+        all.stop(all.running());
+
+        ask(first, "REPLICAOF 127.0.0.1 " + second);
+
+        await(first, "GET key", "$" + second);
+    }
+
+    @Test
+    void snapshotFromAFormerShardHasNoPositionThatCouldWinAnElection() throws Exception {
+        int replica = all.replicaOf(all.node(""), "");
+        int other = all.node("");
+        await(replica, "ROLE", "$connected");
+        assertEquals("+OK", ask(replica, "SAVE"));
+        ask(replica, "REPLICAOF 127.0.0.1 " + other);
+        await(replica, "ROLE", other + ", $connected");
+        all.stopNode(other);
+
+        all.restartNode(replica);
+
+        assertTrue(ask(replica, "INFO replication").contains("epoch:0"));
+    }
+
     /// Runs a sentinel until it knows a replica, and returns its port.
     private int discoverAndStop(int master) throws Exception {
         int sentinel = all.sentinel(Ports.take(), "sentinel", monitoring(master, 1));

@@ -412,6 +412,11 @@ public final class Follower {
             return;
         }
         var history = EpochTables.fromWire(welcome.getHistoryList());
+        if (!wantsEverything && isCommonHistoryOfAnotherShard(welcome)) {
+            wantsEverything = true;
+            reconnect();
+            return;
+        }
         if (hasGivenUpThisShard(welcome)) {
             LOG.log(
                     Level.INFO,
@@ -437,6 +442,13 @@ public final class Follower {
         } else {
             retryLater(objection);
         }
+    }
+
+    /// Unrelated journals look alike if one sentinel has begun the same epoch at the same offset in both.
+    private boolean isCommonHistoryOfAnotherShard(Welcome welcome) {
+        return welcome.getCommonOffset() > 0
+                && !identity.shardId().isEmpty()
+                && !identity.shardId().equals(welcome.getShardId());
     }
 
     private void reconnectToReplaceData() {

@@ -95,13 +95,9 @@ public final class LeaderCheck {
         return welcome.getEpoch() < identity.promisedEpoch() ? olderEpoch(welcome) : riskToData(welcome, history);
     }
 
-    /// Whether the leader is of the shard that this node has left because of REPLICAOF.
+    /// Whether the leader is of a shard that this node has left because of REPLICAOF.
     boolean isOfFormerShard(Welcome welcome) {
-        var shardId = welcome.getShardId();
-        return !isInCluster
-                && !shardId.isEmpty()
-                && shardId.equals(identity.replacedShardId())
-                && !shardId.equals(identity.shardId());
+        return !isInCluster && identity.mayReturnTo(welcome.getShardId());
     }
 
     private String olderEpoch(Welcome welcome) {

@@ -4,15 +4,22 @@ import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.NodeState;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /// Who this node is, to which shard it belongs, and which epoch it has promised. Every change is on disk before its
 /// method returns. Safe for any thread.
 public final class NodeIdentity {
+    private static final int FORMER_SHARDS_MAX = 16;
+
     private final Path directory;
     private final Disk disk;
     private volatile NodeState state;
     private volatile String replacedShardId = "";
+
+    /// The shards that this node has left by [#adopt], since it started or was last a master.
+    private final Set<String> formerShards = new HashSet<>();
 
     private NodeIdentity(Path directory, Disk disk, NodeState state) {
         this.directory = directory;
@@ -76,10 +83,23 @@ public final class NodeIdentity {
         var adopted = state.withShard(shard).withPromise(epoch, coordinator);
         if (!state.shardId().equals(shard)) {
             replacedShardId = state.shardId();
+            if (!replacedShardId.isEmpty() && formerShards.size() < FORMER_SHARDS_MAX) {
+                formerShards.add(replacedShardId);
+            }
         }
         if (!adopted.equals(state)) {
             save(adopted);
         }
+    }
+
+    /// Whether this node has left the shard because of REPLICAOF, and has only copied other masters since.
+    synchronized boolean mayReturnTo(String shard) {
+        return formerShards.contains(shard) && !shard.equals(state.shardId());
+    }
+
+    /// Called when this node becomes a master, because its data is then more than a copy.
+    synchronized void forgetFormerShards() {
+        formerShards.clear();
     }
 
     private void save(NodeState next) throws IOException {

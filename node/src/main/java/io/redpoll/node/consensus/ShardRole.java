@@ -303,6 +303,7 @@ public final class ShardRole {
             identity.join(HexFormat.of().formatHex(id));
         }
         identity.promise(epoch, coordinator);
+        identity.forgetFormerShards();
         node.beforeEpoch(epoch);
         // No other thread writes, because the restriction is still set.
         node.betweenSnapshots(() -> journal.begin(epoch, coordinator));

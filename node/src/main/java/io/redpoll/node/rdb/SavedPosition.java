@@ -13,16 +13,16 @@ import org.jspecify.annotations.Nullable;
 /// It is stored in the field `redpoll-position` of the file, which other servers ignore:
 ///
 /// ```text
-/// node's id   position   epoch:position:coordinator …
+/// node's id/shard's id   position   epoch:position:coordinator …
 /// ```
 ///
-/// @param node the id of the node that wrote the file; the position is meaningless on any other node
+/// @param owner the node that wrote the file, and its shard then; the position is meaningless for any other
 /// @param epochs the epochs of the journal up to the offset
-public record SavedPosition(String node, long offset, EpochTable epochs) {
+public record SavedPosition(String owner, long offset, EpochTable epochs) {
     public static final String FIELD = "redpoll-position";
 
     public String text() {
-        var text = new StringBuilder(node + " " + offset);
+        var text = new StringBuilder(owner + " " + offset);
         for (var start : epochs.starts()) {
             text.append(' ')
                     .append(start.epoch())

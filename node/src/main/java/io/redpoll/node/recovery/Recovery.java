@@ -64,6 +64,7 @@ public final class Recovery implements AutoCloseable {
     private StoredLibraries libraries = StoredLibraries.NONE;
     private @Nullable SavedPosition savedPosition;
     private Consumer<Keyspace> afterReplayedCommand = _ -> {};
+    private final Supplier<String> shardId;
     private final Supplier<Keyspace> keyspaces;
     private final Consumer<IOException> fatal;
 
@@ -77,9 +78,11 @@ public final class Recovery implements AutoCloseable {
     private volatile String undoneFile = "";
     private volatile LoadProgress progress = LoadProgress.none();
 
+    /// @param shardId the id of this node's present shard
     /// @param keyspaces creates further, empty keyspaces in the same memory
     /// @param fatal must stop the process; the message of the error is for the operator
     public Recovery(
+            Supplier<String> shardId,
             JournalConfig config,
             Supplier<SnapshotConfig> snapshots,
             Disk disk,
@@ -91,6 +94,7 @@ public final class Recovery implements AutoCloseable {
         this.disk = disk;
         this.dispatch = dispatch;
         this.journal = dispatch.journal();
+        this.shardId = shardId;
         this.keyspaces = keyspaces;
         this.fatal = fatal;
     }
@@ -167,7 +171,7 @@ public final class Recovery implements AutoCloseable {
     /// resynchronization.
     private void goOnFromSnapshot() {
         var saved = savedPosition;
-        if (saved != null && saved.node().equals(dispatch.state().slots().self())) {
+        if (saved != null && saved.owner().equals(positionOwner())) {
             journal.resetTo(saved.offset(), saved.epochs());
             journal.activate();
         }
@@ -178,8 +182,12 @@ public final class Recovery implements AutoCloseable {
     /// @return empty if the journal does not record every change, or if a write is missing from the data
     public String position() {
         return journal.isActive() && !missing.any()
-                ? new SavedPosition(dispatch.state().slots().self(), journal.end(), journal.epochs()).text()
+                ? new SavedPosition(positionOwner(), journal.end(), journal.epochs()).text()
                 : "";
+    }
+
+    private String positionOwner() {
+        return dispatch.state().slots().self() + "/" + shardId.get();
     }
 
     private void load(SnapshotConfig snapshot) throws IOException {

@@ -128,6 +128,7 @@ public final class ModelNode implements AutoCloseable {
         expirer = new Expirer(dispatch, () -> elapsedNs);
         var cuts = new SnapshotStarter(keyspace, journal.file());
         var recovery = new Recovery(
+                () -> "",
                 JournalConfig.defaults(NOWHERE),
                 () -> SnapshotConfig.of(config),
                 Disk.system(),

@@ -71,7 +71,13 @@ class RewriterTest {
 
     private Recovery recovery() {
         return new Recovery(
-                config(), () -> SnapshotConfig.of(directives), disk, dispatch, this::newKeyspace, fatalErrors::add);
+                () -> "",
+                config(),
+                () -> SnapshotConfig.of(directives),
+                disk,
+                dispatch,
+                this::newKeyspace,
+                fatalErrors::add);
     }
 
     private Rewriter rewriter(Recovery recovery) {

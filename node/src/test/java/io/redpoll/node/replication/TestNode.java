@@ -129,6 +129,7 @@ final class TestNode implements AutoCloseable {
             state = new ServingState(ClusterConfig.of(config).isEnabled(), identity.nodeId());
             var dispatch = DispatchContexts.of(state, keyspace, journal, slab, clock);
             recovery = new Recovery(
+                    () -> "",
                     journalConfig,
                     () -> SnapshotConfig.of(config),
                     disk,
