@@ -60,15 +60,15 @@ final class SessionWatches {
         }
     }
 
-    /// Adds the slots of the watched keys to those that EXEC locks, so that none changes after it was checked.
+    /// Adds the slots of the watched keys to those that EXEC locks, so that none changes after it was checked. A
+    /// transaction that changes the cluster locks none: it uses no keys, and its commands wait for all locks.
     void addSlots(Transaction transaction) {
-        if (transaction.watched() > 0) {
+        if (transaction.watched() > 0 && !transaction.changesCluster()) {
             watches.forEachSlot(transaction, held::add);
         }
     }
 
-    /// Whether a watched key may have changed on another node, because its slot moves or has moved there. The
-    /// slots of the watched keys are locked.
+    /// Whether a watched key may have changed on another node, because its slot moves or has moved there.
     boolean hasLostWatchedKey(Transaction transaction) {
         var now = state.slots();
         return transaction.watched() > 0

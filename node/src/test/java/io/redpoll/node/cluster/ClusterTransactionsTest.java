@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +41,16 @@ class ClusterTransactionsTest {
         queue("CLUSTER DELSLOTS 7", "CLUSTER ADDSLOTS 7", "CLUSTER RESET", "CLUSTER KEYSLOT foo", "CLUSTER ADDSLOTS 7");
         assertEquals("[-ERR Slot 7 is already unassigned, +OK, +OK, :12182, +OK]", client.ask("EXEC"));
         assertTrue(client.ask("CLUSTER INFO").contains("cluster_slots_assigned:1\\r"));
+    }
+
+    @Test
+    void watchedKeyDoesNotBlockAChange() throws IOException {
+        assertEquals("+OK", client.ask("CLUSTER ADDSLOTSRANGE 0 16383"));
+        Await.until("it serves its slots", () -> client.ask("WATCH key").equals("+OK"));
+
+        queue("CLUSTER RESET");
+
+        assertEquals("[+OK]", client.ask("EXEC"));
     }
 
     @ParameterizedTest
