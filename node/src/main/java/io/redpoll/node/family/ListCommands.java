@@ -229,8 +229,11 @@ public final class ListCommands implements Family {
         if (!list.claim(call.at(1))) {
             throw NO_SUCH_KEY;
         }
-        // Redis cuts the index to 32 bits, but sends it to its replicas and its file unchanged.
-        long index = call.isFromServer() ? (int) call.longAt(2) : call.longAt(2);
+        long index = call.longAt(2);
+        if (call.isFromServer() && (index >= list.count() || index < -list.count())) {
+            // Redis cuts the index to 32 bits, but sends it to its replicas and its file unchanged.
+            index = (int) call.longAt(2);
+        }
         expectPassing(call, index);
         if (!list.set(index, call.at(3))) {
             throw INDEX_OUT_OF_RANGE;

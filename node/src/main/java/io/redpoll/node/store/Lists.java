@@ -29,7 +29,7 @@ public final class Lists {
     // The key of the opened list.
     private Slice key = new Slice();
     private long record;
-    private int changes;
+    private long changes;
     private boolean shrunk;
 
     Lists(Access access, KeyTable table, SlabCache cache) {
