@@ -134,7 +134,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     /// The facts about the other node. Its map is not kept, because many commands may wait for that node.
-    private record OtherNode(String nodeId, boolean isInCluster, boolean hasOtherSentinels) {}
+    private record OtherNode(String nodeId, boolean isInCluster, boolean hasUnrelatedMap) {}
 
     private OtherNode ask(ManagedChannel channel) throws IOException {
         var status = ShardGrpc.newBlockingStub(channel)
@@ -143,8 +143,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         if (!Ids.isValid(status.getNodeId())) {
             throw new IOException("its ID is invalid");
         }
-        return new OtherNode(
-                status.getNodeId(), isInCluster(status), control.hasSentinelsOfAnotherCluster(status.getMap()));
+        return new OtherNode(status.getNodeId(), isInCluster(status), control.isOfAnotherCluster(status.getMap()));
     }
 
     private @Nullable String invite(ManagedChannel channel, OtherNode other) {
@@ -169,9 +168,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                         .anyMatch(node -> node.getId().equals(other.getNodeId()));
     }
 
-    private @Nullable String join(ManagedChannel channel, OtherNode other, String host) {
-        if (other.isInCluster() && other.hasOtherSentinels()) {
-            return "cluster-sentinels names the sentinels of another cluster: change it, and restart this node";
+    private @Nullable String join(ManagedChannel channel, OtherNode other, String host) throws InterruptedException {
+        var refusal = leaveFormerCluster(other);
+        if (refusal != null) {
+            return refusal;
         }
         var reply = JoiningGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(JOIN_SECONDS_MAX, TimeUnit.SECONDS)
@@ -182,7 +182,32 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         if (!reply.getAccepted()) {
             return reply.getReason();
         }
-        control.join(reply.getMap());
+        return enter(reply.getMap());
+    }
+
+    /// Waits until this node's former cluster does not need its sentinel, unless the node returns to that cluster.
+    ///
+    /// @return null on success, otherwise the reason why this node cannot join the other one
+    private @Nullable String leaveFormerCluster(OtherNode other) throws InterruptedException {
+        if (control.isMember() || (other.isInCluster() && !other.hasUnrelatedMap())) {
+            return null;
+        }
+        if (other.isInCluster()
+                && control.hasConfiguredSentinels()
+                && !state.slots().hasSentinelsInNodes()) {
+            // These sentinels would take the node out of the new cluster again.
+            return "cluster-sentinels names the sentinels of another cluster: change it, and restart this node";
+        }
+        return control.awaitSentinelReplacement();
+    }
+
+    private @Nullable String enter(ClusterMap map) {
+        try {
+            hosting.deleteFormerState(map);
+        } catch (IOException e) {
+            return "the data of this node's former sentinel cannot be removed: " + e.getMessage();
+        }
+        control.join(map);
         return null;
     }
 
@@ -234,8 +259,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         } catch (IOException unknown) {
             return other + " cannot be reached: " + PeerErrors.reason(unknown);
         }
-        control.join(map);
-        return null;
+        return enter(map);
     }
 
     @Override

@@ -250,16 +250,25 @@ public final class ControlLink implements AutoCloseable {
     }
 
     private boolean isUsable(ClusterMap map) {
+        var refusal = refusalOf(map);
+        if (!refusal.isEmpty() && !refusal.equals(lastRefusal)) {
+            LOG.warning("Cannot use cluster map version " + map.getVersion() + ": " + refusal);
+        }
+        lastRefusal = refusal;
+        return refusal.isEmpty();
+    }
+
+    /// Returns an empty string if this node can use the map.
+    private String refusalOf(ClusterMap map) {
+        // A node that ran one of this cluster's sentinels may run one of another cluster by now.
+        if (isMember() && state.slots().hasSentinelsInNodes() && isOfAnotherCluster(map)) {
+            return "it belongs to another cluster";
+        }
         try {
             MapCheck.check(map);
-            lastRefusal = "";
-            return true;
+            return "";
         } catch (IllegalArgumentException e) {
-            if (!ErrorText.of(e).equals(lastRefusal)) {
-                lastRefusal = ErrorText.of(e);
-                LOG.warning("Cannot use cluster map version " + map.getVersion() + ": " + lastRefusal);
-            }
-            return false;
+            return ErrorText.of(e);
         }
     }
 
@@ -334,14 +343,8 @@ public final class ControlLink implements AutoCloseable {
         take(map);
     }
 
-    /// Whether the sentinels in `cluster-sentinels` belong to a different cluster than the given map. If this node
-    /// joined the map's cluster, they would take it out again.
-    boolean hasSentinelsOfAnotherCluster(ClusterMap map) {
-        return hasConfiguredSentinels() && !state.slots().hasSentinelsInNodes() && isOfAnotherCluster(map);
-    }
-
     /// Whether the given map and this node's map both have nodes, but none in common.
-    private boolean isOfAnotherCluster(ClusterMap map) {
+    boolean isOfAnotherCluster(ClusterMap map) {
         var slots = state.slots();
         return slots.version() > 0
                 && slots.map().getNodesCount() > 0
@@ -394,7 +397,7 @@ public final class ControlLink implements AutoCloseable {
             return null;
         } catch (TimeoutException | ExecutionException noSuccessor) {
             return "The node has left the cluster, but still runs one of its sentinels. Do not stop it until its log"
-                    + " says: This node runs no sentinel any more";
+                    + " says: This node has stopped its sentinel";
         } finally {
             listeners.remove(listener);
         }

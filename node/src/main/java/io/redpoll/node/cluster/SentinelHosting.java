@@ -122,9 +122,18 @@ public final class SentinelHosting implements AutoCloseable {
         }
     }
 
+    /// Deletes the Raft log that remains from a former cluster, so that this node does not start that group again.
+    ///
+    /// @param joined the map of the cluster that this node is about to join
+    void deleteFormerState(ClusterMap joined) throws IOException {
+        if (!control.isMember() && starting == null && !isListed(joined, control.self())) {
+            deleteUnlessRunning();
+        }
+    }
+
     /// A newer map may have made this node start a sentinel meanwhile.
     private synchronized void deleteUnlessRunning() throws IOException {
-        if (sentinel == null) {
+        if (sentinel == null && Files.exists(directory)) {
             delete(directory);
         }
     }

@@ -153,4 +153,16 @@ class NextClusterTest {
                 "-ERR cluster-sentinels names the sentinels of another cluster: change it, and restart this node",
                 meet());
     }
+
+    @Test
+    void memberIgnoresTheMapOfAnotherClusterAtTheAddressOfItsSentinel() {
+        var own = next.map;
+        next.begin(FORMER_VERSION, true, NodeEntry.newBuilder().setId(OTHER));
+        next.map = own;
+
+        Await.until("it gets a further map of its own cluster", () -> {
+            next.add(NodeEntry.newBuilder().setId("d%039d".formatted(next.map.getVersion())));
+            return next.client.ask("CLUSTER NODES").contains("d0000000000");
+        });
+    }
 }
