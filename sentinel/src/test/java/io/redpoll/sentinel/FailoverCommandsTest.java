@@ -67,6 +67,24 @@ class FailoverCommandsTest {
     }
 
     @Test
+    void masterThatHasCopiedAnotherMasterIsReplaced() throws Exception {
+        int master = all.node("");
+        int replica = all.replicaOf(master, "");
+        int other = all.node("");
+        ask(master, "SET key own");
+        ask(other, "SET key foreign-and-with-a-longer-journal");
+        await(replica, "GET key", "$own");
+        int sentinel = discoverAndStop(master);
+
+        ask(master, "REPLICAOF 127.0.0.1 " + other);
+        await(master, "GET key", "foreign");
+        await(master, "ROLE", "connected");
+        all.sentinel(sentinel, "sentinel", monitoring(master, 1));
+
+        await(master, "GET key", "$own");
+    }
+
+    @Test
     void replicaThatWasBrieflyAMasterFollowsAgain() throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
@@ -131,6 +149,7 @@ class FailoverCommandsTest {
     private int discoverAndStop(int master) throws Exception {
         int sentinel = all.sentinel(Ports.take(), "sentinel", monitoring(master, 1));
         await(sentinel, "SENTINEL REPLICAS mymaster", "master-link-status, $ok");
+        Await.until("the shard id is recorded", () -> all.countInLog("has the shard id") > 0);
         all.stop(List.of(sentinel));
         return sentinel;
     }

@@ -10,6 +10,7 @@ import io.redpoll.node.tls.TlsContext;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -35,6 +36,7 @@ final class RedisMasters implements AutoCloseable {
     private final Disk disk;
     private final RandomGenerator random;
     private final Feeds feeds;
+    private final BooleanSupplier hasSentinels;
     private final BiConsumer<MasterLink, Leader> found;
 
     private volatile TlsContext tls = new TlsContext();
@@ -56,6 +58,7 @@ final class RedisMasters implements AutoCloseable {
             Disk disk,
             RandomGenerator random,
             Feeds feeds,
+            BooleanSupplier hasSentinels,
             BiConsumer<MasterLink, Leader> found) {
         this.data = data;
         this.identity = identity;
@@ -64,6 +67,7 @@ final class RedisMasters implements AutoCloseable {
         this.disk = disk;
         this.random = random;
         this.feeds = feeds;
+        this.hasSentinels = hasSentinels;
         this.found = found;
     }
 
@@ -135,17 +139,19 @@ final class RedisMasters implements AutoCloseable {
         return 1 + Math.max(identity.promisedEpoch(), data.journal().epochs().epoch());
     }
 
-    /// Begins an epoch in which this node writes its own journal.
+    /// Begins an epoch in which this node writes its own journal. A monitored node takes a new shard id, so that the
+    /// data of a Redis server does not win an election by its epoch.
     ///
     /// @return the name of the epoch's coordinator
     String promise(long epoch) throws IOException {
-        if (identity.shardId().isEmpty()) {
+        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong());
+        if (identity.shardId().isEmpty() || hasSentinels.getAsBoolean()) {
             var id = new byte[ID_BYTES];
             random.nextBytes(id);
-            identity.join(HexFormat.of().formatHex(id));
+            identity.adopt(HexFormat.of().formatHex(id), epoch, coordinator);
+        } else {
+            identity.promise(epoch, coordinator);
         }
-        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong());
-        identity.promise(epoch, coordinator);
         return coordinator;
     }
 

@@ -159,7 +159,8 @@ public final class ShardMember implements AutoCloseable {
         lease = new Lease(data.time());
         writeLease = new WriteLease(state, identity::shardId, grantors, data.time());
         leaseGate = new LeaseGate(writeLease, gate);
-        redisMasters = new RedisMasters(data, identity, self, config, disk, random, feeds, this::replaceLink);
+        redisMasters = new RedisMasters(
+                data, identity, self, config, disk, random, feeds, standalone::hasSentinels, this::replaceLink);
         var dataLoss = new DataLossPolicy(
                 data,
                 config,

@@ -75,9 +75,9 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
 
     /// Counts the answers.
     public Outcome count(Collection<PromiseReply> all, Candidacy candidacy) {
-        var answers = all.stream()
+        var answers = markUnrelated(all.stream()
                 .filter(reply -> shard.node(reply.getNodeId()).isPresent())
-                .toList();
+                .toList());
         var replies = counted(answers, candidacy);
         var wanted = candidacy.node();
         if (candidacy.isForced()) {
@@ -112,6 +112,24 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
             return new Outcome(null, node.getHost() + ":" + node.getPort() + " has newer writes");
         }
         return new Outcome(best, "");
+    }
+
+    /// Counts nodes with unrelated data as not caught up. Outside strict mode, they can still win if no node with the
+    /// shard's data answers, because all nodes may have been replaced.
+    private List<PromiseReply> markUnrelated(List<PromiseReply> answers) {
+        boolean hasData =
+                answers.stream().anyMatch(reply -> reply.getCaughtUp() && !shard.isUnrelated(reply.getShardId()));
+        if (!hasData && shard.strictReplicas() == 0) {
+            return answers;
+        }
+        return answers.stream()
+                .map(reply -> shard.isUnrelated(reply.getShardId())
+                        ? reply.toBuilder()
+                                .setCaughtUp(false)
+                                .setFromSnapshot(false)
+                                .build()
+                        : reply)
+                .toList();
     }
 
     /// The answers that count: those of nodes without records of a newer epoch than the candidacy allows.

@@ -155,14 +155,11 @@ final class HandOver {
     /// Chooses the successor. Asks the replicas again, because one that was down may have started since the last
     /// heartbeat.
     private Optional<NodeEntry> choose(Shard shard) {
-        var shardId = shard.plain()
-                ? status(shard, shard.master()).map(StatusReply::getShardId).orElse("")
-                : "";
         var candidates = shard.replicas().stream()
                 .filter(replica -> !isWanted() || replica.getId().equals(request.getNodeId()))
                 .flatMap(replica -> status(shard, replica).stream())
                 .filter(StatusReply::getCaughtUp)
-                .filter(status -> shardId.isEmpty() || shardId.equals(status.getShardId()))
+                .filter(status -> !shard.isUnrelated(status.getShardId()))
                 .filter(status -> isWanted() || ReplicaPriority.isEligible(status, shard))
                 .toList();
         return best(candidates).flatMap(status -> shard.node(status.getNodeId()));

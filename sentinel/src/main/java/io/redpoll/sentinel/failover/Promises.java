@@ -29,9 +29,6 @@ final class Promises {
     private final Events events;
     private final MonotonicClock clock;
 
-    /// Empty if it is not known. A node with another id has copied an unrelated master after a manual REPLICAOF.
-    private final String shardIdOfMaster;
-
     private final Map<String, PromiseReply> replies = new HashMap<>();
     private final Set<NodeEntry> pending = new HashSet<>();
 
@@ -57,22 +54,10 @@ final class Promises {
         this.transport = transport;
         this.events = events;
         this.clock = clock;
-        this.shardIdOfMaster = shardIdOfMaster(shard, coordinator);
         shard.nodes().stream().filter(coordinator::hasCrashed).forEach(crashed::add);
         shard.nodes().stream()
                 .filter(node -> node.getId().equals(candidacy.node()) || !isDown(node))
                 .forEach(node -> ask(node, SLOW_MS_MAX));
-    }
-
-    /// In a cluster, the request has the id, so nodes of other shards refuse it.
-    private static String shardIdOfMaster(Shard shard, Election.Coordinator coordinator) {
-        var last = coordinator.lastObservation(shard.master());
-        return shard.plain()
-                        && last != null
-                        && Diagnosis.isLastLeader(last.status())
-                        && last.status().getNodeId().equals(shard.master().getId())
-                ? last.status().getShardId()
-                : "";
     }
 
     private boolean isDown(NodeEntry node) {
@@ -130,10 +115,7 @@ final class Promises {
                     + reply.getReason());
         }
         if (reply.getNodeId().equals(node.getId())) {
-            boolean isForeign = !shardIdOfMaster.isEmpty() && !shardIdOfMaster.equals(reply.getShardId());
-            replies.put(
-                    node.getId(),
-                    isForeign ? reply.toBuilder().setCaughtUp(false).build() : reply);
+            replies.put(node.getId(), reply);
         }
     }
 

@@ -2,16 +2,20 @@ package io.redpoll.sentinel.failover;
 
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.IdentifyShard;
 import io.redpoll.proto.rpc.Installed;
 import io.redpoll.proto.rpc.KeepData;
 import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;
+import io.redpoll.sentinel.health.Observation;
 import io.redpoll.sentinel.health.Verdict;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
@@ -85,7 +89,7 @@ final class ShardSupervisor {
                 if (authority.apply(shard) != Authority.NONE) {
                     following.settle(shard, node -> verdict(shard, node));
                 }
-                if (isKeepingDone(shard)) {
+                if (isKeepingDone(shard) || newShardId(shard).isPresent()) {
                     Thread.ofVirtual().name("supervisor of " + name).start(this::act);
                 }
                 return true;
@@ -160,6 +164,7 @@ final class ShardSupervisor {
                     if (isKeepingDone(shard.get())) {
                         keepData(KeepData.newBuilder());
                     }
+                    recordShardId(shard.get());
                 }
                 case UNCLEAR, AWAIT_MASTER, NO_CANDIDATE, STALE_REPLICAS -> {}
             }
@@ -191,6 +196,34 @@ final class ShardSupervisor {
         events.note(name + " is led by " + leader.getHost() + ":" + leader.getPort() + " since epoch " + epoch);
     }
 
+    /// The shard id that a monitored master reports while it leads, if the group's state has another one.
+    private Optional<String> newShardId(Shard shard) {
+        if (!shard.plain() || clock.nowNs() - retryAtNs < 0) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(verdict(shard, shard.master()).observation())
+                .map(Observation::status)
+                .filter(status -> Diagnosis.leadsSince(status) == shard.epoch())
+                .map(StatusReply::getShardId)
+                .filter(id -> !id.equals(shard.entry().getReportedId()));
+    }
+
+    private void recordShardId(Shard shard) throws IOException {
+        var id = newShardId(shard);
+        if (id.isEmpty()) {
+            return;
+        }
+        var identify = IdentifyShard.newBuilder()
+                .setShard(name)
+                .setEpoch(shard.epoch())
+                .setId(id.get());
+        if (group.propose(ControlEntry.newBuilder().setIdentify(identify)).getAccepted()) {
+            events.note(name + " has the shard id " + id.get());
+        } else {
+            retryAtNs = clock.nowNs() + RETRY_NS_MAX;
+        }
+    }
+
     /// Makes a replica that promoted itself follow the master again, by beginning an epoch newer than the
     /// replica's. First records in the group's state which data must be kept: if the election fails, the master may
     /// have stopped leading, and another sentinel may run the next election.
@@ -219,12 +252,26 @@ final class ShardSupervisor {
     /// it was restarted without an append-only file.
     private Ballot.Candidacy keptData(Shard shard) {
         var observation = health.lastObservation(shard.master());
-        var entry = shard.entry();
-        return entry.hasKeptEpoch()
-                        && observation != null
-                        && observation.status().getPosition().getEpoch() == entry.getKeptEpoch()
-                ? Ballot.Candidacy.withDataUpTo(entry.getKeptEpoch())
-                : Ballot.Candidacy.OPEN;
+        if (observation == null) {
+            return Ballot.Candidacy.OPEN;
+        }
+        long epoch = observation.status().getPosition().getEpoch();
+        boolean isKept = shard.entry().hasKeptEpoch()
+                ? epoch == shard.entry().getKeptEpoch()
+                : hasSteppedDownWithoutSuccessor(shard, observation.status());
+        return isKept ? Ballot.Candidacy.withDataUpTo(epoch) : Ballot.Candidacy.OPEN;
+    }
+
+    /// A monitored master steps down when a replica shows it a newer epoch, even if that comes from a manual promotion
+    /// that was undone since.
+    private boolean hasSteppedDownWithoutSuccessor(Shard shard, StatusReply master) {
+        return shard.plain()
+                && shard.strictReplicas() == 0
+                && authority.apply(shard) == Authority.FULL
+                && Diagnosis.isLastLeader(master)
+                && !master.getMissedLeader()
+                && Diagnosis.dataEpoch(master) == shard.epoch()
+                && Diagnosis.successor(shard, node -> verdict(shard, node)).isEmpty();
     }
 
     /// Whether the data that was recorded to be kept is safe now, because the shard has a leader in a newer epoch.

@@ -82,6 +82,7 @@ final class EntryApplier {
             }
             case ADMIT -> admit(entry.getAdmit());
             case STRICT -> setStrict(entry.getStrict());
+            case IDENTIFY -> masters.identify(entry.getIdentify());
             case KEEP -> masters.keepData(entry.getKeep());
             case CANCEL_REMOVAL -> cancelRemoval(entry.getCancelRemoval());
             case MERGE -> {

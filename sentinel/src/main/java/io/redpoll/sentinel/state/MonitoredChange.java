@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.state;
 
 import io.redpoll.proto.rpc.ControlSnapshot;
+import io.redpoll.proto.rpc.IdentifyShard;
 import io.redpoll.proto.rpc.KeepData;
 import io.redpoll.proto.rpc.Learn;
 import io.redpoll.proto.rpc.Monitor;
@@ -115,6 +116,14 @@ record MonitoredChange(ControlSnapshot.Builder state) {
     void unlearn(String name) {
         var monitored = state.getMonitoredBuilder(require(name));
         List.copyOf(monitored.getShard().getReplicasList()).forEach(replica -> removeOrMark(monitored, replica));
+    }
+
+    void identify(IdentifyShard identify) {
+        var shard = state.getMonitoredBuilder(require(identify.getShard())).getShardBuilder();
+        if (shard.getEpoch() != identify.getEpoch()) {
+            throw new ChangeRefusedException("epoch " + shard.getEpoch() + " has begun meanwhile");
+        }
+        shard.setReportedId(identify.getId());
     }
 
     void keepData(KeepData keep) {

@@ -24,6 +24,12 @@ public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Dire
         return entry.getId();
     }
 
+    /// Whether a node with this shard id has data that is unrelated to that of a monitored master. Always false in a
+    /// cluster, where such a node refuses the requests for this shard.
+    public boolean isUnrelated(String shardId) {
+        return !entry.getReportedId().isEmpty() && !entry.getReportedId().equals(shardId);
+    }
+
     public long epoch() {
         return entry.getEpoch();
     }

@@ -101,7 +101,7 @@ public record StateLimits(long heapBytes) {
     public static boolean addsData(ControlEntry entry) {
         var proposal = entry.getProposal();
         return switch (entry.getChangeCase()) {
-            case MONITOR, CONFIGURE, LEARN, MERGE, LOCATE, JOIN, ADMIT -> true;
+            case MONITOR, CONFIGURE, LEARN, MERGE, LOCATE, JOIN, ADMIT, IDENTIFY -> true;
             case PROPOSAL ->
                 proposal.hasCreate()
                         || proposal.hasMeet()

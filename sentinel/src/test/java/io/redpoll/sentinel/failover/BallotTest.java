@@ -69,6 +69,24 @@ class BallotTest {
     }
 
     @Test
+    void nodeWithUnrelatedDataWinsOnlyWithoutOthersAndOutsideStrictMode() {
+        var own = at("a", 1, 100).toBuilder().setShardId("own").build();
+        var unrelated = at("b", 5, 900).toBuilder().setShardId("other").build();
+
+        assertEquals(own, winner(ballotWithShardId(0), List.of(own, unrelated), Ballot.Candidacy.OPEN));
+        assertEquals(unrelated, winner(ballotWithShardId(0), List.of(unrelated), Ballot.Candidacy.OPEN));
+        assertNull(ballotWithShardId(2)
+                .count(List.of(unrelated), Ballot.Candidacy.OPEN)
+                .winner());
+    }
+
+    private static Ballot ballotWithShardId(int strictReplicas) {
+        var shard = shard(1, strictReplicas);
+        var entry = shard.entry().toBuilder().setReportedId("own").build();
+        return Ballot.by("sentinel", new Shard(true, entry, shard.nodes(), shard.directives()), 6);
+    }
+
+    @Test
     void joiningAndRemovedReplicasDoNotVote() {
         var shard = shard(1, 1);
         var joining =
