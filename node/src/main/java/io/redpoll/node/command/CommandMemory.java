@@ -39,6 +39,7 @@ public final class CommandMemory {
     private final HeapAccount heap = HeapBudget.COMMANDS.open();
     private final MemoryReservation step = new MemoryReservation(MemoryCeiling.PROCESS);
     private long reservedBytes;
+    private long unreservedBytes;
     private long resultBytes;
     private boolean isInUse;
     private boolean hasLargeResult;
@@ -98,18 +99,21 @@ public final class CommandMemory {
         }
     }
 
-    /// Enlarges the command's reservation to this size, for a command that can end early. Never waits.
+    /// Adds to the reservation of a command that can end early. Small amounts are added up first. Never waits.
     ///
-    /// @return false if the process has no room
-    public boolean tryReserveInTotal(long bytes) {
-        long more = bytes - reservedBytes;
-        if (more <= UNRESERVED_BYTES_MAX || call.mustRun()) {
+    /// @return false if the process has no room, or the whole reservation would exceed `totalBytesMax`
+    public boolean tryReserveMore(long bytes, long totalBytesMax) {
+        unreservedBytes += bytes;
+        if (unreservedBytes <= UNRESERVED_BYTES_MAX || call.mustRun()) {
             return true;
         }
-        boolean fits = MemoryCeiling.PROCESS.tryReserve(more);
-        reservedBytes += fits ? more : 0;
+        if (reservedBytes + unreservedBytes > totalBytesMax || !MemoryCeiling.PROCESS.tryReserve(unreservedBytes)) {
+            return false;
+        }
+        reservedBytes += unreservedBytes;
+        unreservedBytes = 0;
         isInUse = true;
-        return fits;
+        return true;
     }
 
     /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
@@ -166,7 +170,7 @@ public final class CommandMemory {
                 LargeResults.OF_PROCESS.begin();
             }
             step.close();
-            require(bytes + laterBytes);
+            require(bytes + laterBytes + reservedBytes); // the journal will need what is reserved
             reserveStep(bytes);
         }
     }
@@ -224,6 +228,7 @@ public final class CommandMemory {
             LargeResults.OF_PROCESS.end();
         }
         step.close();
+        unreservedBytes = 0;
         resultBytes = 0;
     }
 }

@@ -29,8 +29,11 @@ final class StreamDelivery {
     /// The limit for one command, even without a ceiling, so that its record fits into a buffer.
     private static final long BYTES_MAX = 1L << 30;
 
-    /// To read from a stream may create the consumer and four records, and the journal holds their text twice.
-    private static final int COPIES_OF_NAMES = 9;
+    /// The most records that reading the first entry of a stream writes.
+    private static final int RECORDS_OF_A_READ = 4;
+
+    /// One for a new consumer. The journal holds the text of each record twice.
+    private static final int COPIES_OF_NAMES = 1 + 2 * RECORDS_OF_A_READ;
 
     private final Call call;
     private final Streams stream;
@@ -38,9 +41,6 @@ final class StreamDelivery {
     private final StreamGroup group;
     private final Slice name;
     private final long nowMs;
-
-    /// The memory for copies of what the command has journalled for other streams.
-    private final long earlierBytes;
 
     private @Nullable StreamConsumer consumer;
     private boolean isNew;
@@ -52,7 +52,6 @@ final class StreamDelivery {
         this.group = group;
         this.name = name;
         this.nowMs = stream.nowMs();
-        this.earlierBytes = 2L * call.record().size();
     }
 
     /// Checks that there is memory for the consumer's name if the consumer does not exist yet. Call it before the
@@ -81,9 +80,9 @@ final class StreamDelivery {
     /// Reserves the memory to read the first entry of each stream. Call it before the command changes anything.
     ///
     /// @param nameBytes the length of key, group and consumer, added up over all streams
-    static void reserveReads(Call call, long nameBytes) {
+    static void reserveReads(Call call, int streams, long nameBytes) {
         call.memory().require(0);
-        reserve(call, COPIES_OF_NAMES * nameBytes);
+        reserve(call, COPIES_OF_NAMES * nameBytes + (long) RECORDS_OF_A_READ * ENTRY_BYTES * streams);
     }
 
     /// The journal repeats all names for each claimed entry, and holds that text twice.
@@ -91,12 +90,11 @@ final class StreamDelivery {
         return ENTRY_BYTES + 2L * (key.length() + (long) group.name().length() + name.length());
     }
 
-    /// Whether a read must end early, because the process has no room for the records of more entries.
-    private boolean lacksRoom(int entries) {
-        long bytes = earlierBytes + entries * bytesPerClaim();
-        return entries > 0
-                && !call.mustRun()
-                && (bytes > BYTES_MAX || !call.memory().tryReserveInTotal(bytes));
+    /// Reserves the memory for one more entry; [#reserveReads] has done that for the first one.
+    ///
+    /// @return false if the read must end early
+    private boolean tryReserveNext(int delivered) {
+        return delivered == 0 || call.memory().tryReserveMore(bytesPerClaim(), BYTES_MAX);
     }
 
     /// The consumer, created if necessary.
@@ -144,7 +142,7 @@ final class StreamDelivery {
         int mark = reply.size();
         int claimed = 0;
         for (var pending : idle.oldestFirst()) {
-            if (lacksRoom(claimed)) {
+            if (!tryReserveNext(claimed)) {
                 break;
             }
             var entry = stream.entries(pending.id(), pending.id());
@@ -185,7 +183,7 @@ final class StreamDelivery {
         var from = group.last().next();
         int shown = 0;
         var entries = stream.entries(from, StreamId.MAX);
-        while ((count == 0 || shown < count) && !lacksRoom(shown) && entries.next()) {
+        while ((count == 0 || shown < count) && entries.next() && tryReserveNext(shown)) {
             if (showsDelivery) {
                 replyWithDelivery(entries, 0, 0);
             } else {
@@ -230,7 +228,10 @@ final class StreamDelivery {
         int mark = reply.size();
         int shown = 0;
         var pending = stream.groups().pending(reader, after.equals(StreamId.MAX) ? after : after.next());
-        while (!after.equals(StreamId.MAX) && (count == 0 || shown < count) && !lacksRoom(shown) && pending.next()) {
+        while (!after.equals(StreamId.MAX)
+                && (count == 0 || shown < count)
+                && pending.next()
+                && tryReserveNext(shown)) {
             var entry = stream.entries(pending.id(), pending.id());
             if (entry.next()) {
                 StreamIds.reply(reply, entry);

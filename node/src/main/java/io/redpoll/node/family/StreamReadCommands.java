@@ -199,7 +199,7 @@ public final class StreamReadCommands implements Family {
             for (int i = 0; i < streams; i++) {
                 bytes += call.at(firstKey + i).length();
             }
-            StreamDelivery.reserveReads(call, bytes);
+            StreamDelivery.reserveReads(call, streams, bytes);
         }
 
         private void readOptions(Call call) {

@@ -85,6 +85,34 @@ class LimitedDataTest {
     }
 
     @Test
+    void readOfManyStreamsKeepsRoomForTheLaterOnes(@TempDir Path directory) throws IOException {
+        var group = "g".repeat(8_000);
+        try (var larger = NodeProcess.limitedTo(2 * LIMIT_MIB, directory, "--appendonly", "yes");
+                var reader = new RespClient(larger.port)) {
+            eval(reader, "for i = 1, 30000 do r('XADD', 'long', i, 'f', 'v') end r('XADD', 0, 1, 'f', 'v')");
+            reader.ask("XGROUP CREATE long " + group + " 0");
+            reader.ask("XGROUP CREATE 0 " + group + " 0");
+            for (int read = 0; read < 30; read++) {
+                reader.ask("XREADGROUP GROUP " + group + " c COUNT 1000 STREAMS long >");
+            }
+            int streams = 2_800;
+            var keys = new StringBuilder("long");
+            for (int i = 1; i <= streams; i++) {
+                reader.ask("COPY 0 " + i);
+                keys.append(' ').append(i);
+            }
+            long before = reader.info("master_repl_offset");
+            long roomBytes = reader.info("mem_ceiling") - reader.info("used_memory_rss");
+
+            var reply = reader.ask("XREADGROUP GROUP " + group + " c STREAMS " + keys + " 0" + " >".repeat(streams));
+
+            assertTrue(reply.contains("[$" + streams + ", [[$1-0"), "the last stream is read");
+            long recordBytes = reader.info("master_repl_offset") - before;
+            assertTrue(2 * recordBytes < roomBytes, "the journal copies a record of " + recordBytes + " bytes");
+        }
+    }
+
+    @Test
     void sortFreesTheNamesOfItsKeys() throws IOException {
         var script = "r('RPUSH', 'l', s) for i = 1, 400 do r('SORT', 'l', 'BY', '{a}*', 'LIMIT', 0, 0) end return 1";
         assertEquals(":1", eval(client, script));
