@@ -296,7 +296,7 @@ public final class KeyMigrator implements AutoCloseable {
             long bytes = look(client, wanted, progress.items.get(progress.done), 0);
             while (bytes < GROUP_BYTES
                     && isWithinLimit(PAYLOAD_BYTES.get())
-                    && MemoryCeiling.PROCESS.hasRoom(bytes)
+                    && bytes <= MemoryCeiling.PROCESS.availableBytes()
                     && end < progress.items.size()
                     && end < progress.done + GROUP_KEYS
                     && begin(wanted, progress.items.get(end))) {

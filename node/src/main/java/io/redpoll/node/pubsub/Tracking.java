@@ -142,7 +142,9 @@ public final class Tracking {
         var ceiling = MemoryCeiling.PROCESS;
         return ceiling.bytes() > 0
                 && table.bytes() > HARMLESS_BYTES_MAX
-                && (table.bytes() > ceiling.bytes() / MAXMEMORY_DIVISOR || ceiling.isNear());
+                && (table.bytes() > ceiling.bytes() / MAXMEMORY_DIVISOR
+                        || ceiling.isNear()
+                        || ceiling.availableBytes() == 0);
     }
 
     /// Called when all data was replaced.

@@ -82,7 +82,7 @@ final class PieceQueue implements AutoCloseable {
 
     private boolean fitsInMemory(long bytes) {
         long share = ceiling.bytes() == 0 ? MACHINE.bufferBytes() : ceiling.bytes() / CEILING_PARTS;
-        return share == 0 || bytes <= MEMORY_BYTES_MIN || (bytes <= share && ceiling.hasRoom(share));
+        return share == 0 || bytes <= MEMORY_BYTES_MIN || (bytes <= share && share <= ceiling.availableBytes());
     }
 
     private void write(ByteBuf piece) throws IOException {

@@ -22,7 +22,7 @@ final class ScriptQuota implements MemoryQuota {
 
     static {
         var ceiling = MemoryCeiling.PROCESS;
-        LuaCode.compileHotFunctionsWhile(() -> ceiling.hasRoom(ceiling.bytes() / 16));
+        LuaCode.compileHotFunctionsWhile(() -> ceiling.availableBytes() >= ceiling.bytes() / 16);
     }
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();

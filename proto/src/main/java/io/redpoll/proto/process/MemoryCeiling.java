@@ -92,7 +92,7 @@ public final class MemoryCeiling {
 
     /// By how much the process would be above its ceiling if all of the heap were resident; 0 if it would not.
     static long missingHeapBytes() {
-        return LIMIT_BYTES == 0 ? 0 : Math.max(0, -PROCESS.roomBytes() + COMMITTED.lentHeapBytes());
+        return LIMIT_BYTES == 0 ? 0 : Math.max(0, -PROCESS.availableBytes() + COMMITTED.lentHeapBytes());
     }
 
     /// Lets a container's process measure and trim itself in time. Code that allocates and frees buffers without a
@@ -119,6 +119,13 @@ public final class MemoryCeiling {
     /// Like [#roomBytes()], without the reservations. One that is being filled counts twice.
     public long unreservedBytes() {
         return bytes == 0 ? UNLIMITED : roomBytes() - reservedBytes.get();
+    }
+
+    /// The room for memory that grows without a reservation, such as caches and the heap. Reservations reduce it,
+    /// but not below 0, because they may be filled already.
+    public long availableBytes() {
+        long room = roomBytes();
+        return room <= 0 ? room : Math.max(0, room - reservedBytes.get());
     }
 
     public boolean hasRoom(long moreBytes) {

@@ -27,6 +27,18 @@ class MemoryCeilingTest {
     }
 
     @Test
+    void reservedMemoryIsNotAvailableForCaches() {
+        usedBytes = ceiling.bytes() - 50 * MIB;
+        assertTrue(ceiling.tryReserve(30 * MIB));
+        assertEquals(20 * MIB, ceiling.availableBytes());
+
+        usedBytes += 30 * MIB;
+        nowNs += 1_000_000_000;
+
+        assertEquals(0, ceiling.availableBytes());
+    }
+
+    @Test
     void promisedMemoryCountsAsUsed() {
         usedBytes = ceiling.bytes() - 50 * MIB;
 
