@@ -2,6 +2,7 @@ package io.redpoll.node.recovery;
 
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
+import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Slice;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -55,7 +56,9 @@ final class OverwrittenRecords<T extends SnapshotSink> {
                 try {
                     part.string(database, key, value, expiresAtMs, mark);
                     measure();
-                } catch (OutOfMemoryError | UncheckedIOException e) { // the snapshot fails, the command does not
+                } catch (OutOfMemoryError
+                        | UncheckedIOException
+                        | BufferTooLongException e) { // the snapshot fails, the command does not
                     overrun = true;
                 }
             }
@@ -67,7 +70,7 @@ final class OverwrittenRecords<T extends SnapshotSink> {
                 try {
                     part.elements(database, key, value, expiresAtMs, mark);
                     measure();
-                } catch (OutOfMemoryError | UncheckedIOException e) {
+                } catch (OutOfMemoryError | UncheckedIOException | BufferTooLongException e) {
                     overrun = true;
                 }
             }
