@@ -17,6 +17,7 @@ import io.redpoll.node.command.PendingOutcome;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
+import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ForgetNode;
 import io.redpoll.proto.rpc.HandOverGoal;
 import io.redpoll.proto.rpc.HandOverRequest;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The session waits meanwhile; its event loop does not.
 public final class TopologyCommands implements Family {
+
+    /// The heap for each slot of a change, because the owners may divide one range into many.
+    private static final int BYTES_PER_SLOT = 40;
 
     private final ServingState state;
     private final ControlLink control;
@@ -147,7 +151,7 @@ public final class TopologyCommands implements Family {
     /// Replies with OK. As in Redis, a node that has keys is refused, because no client could reach them any more.
     void flushslots(Call call) {
         requireCluster();
-        runBlocking(call, () -> {
+        changeSlots(call, HashSlot.COUNT, () -> {
             var failure = formerSlots.deleteAllHere("DB must be empty to perform CLUSTER FLUSHSLOTS.");
             var shard = state.slots().shardOfNode(state.slots().self());
             return failure == null ? joining.assign(shard == null ? List.of() : shard.getSlotsList(), true) : failure;
@@ -194,7 +198,14 @@ public final class TopologyCommands implements Family {
 
     private void assign(Call call, List<SlotRange> slots, boolean remove) {
         requireCluster();
-        runBlocking(call, () -> joining.assign(slots, remove));
+        int count = slots.stream()
+                .mapToInt(range -> range.getLast() - range.getFirst() + 1)
+                .sum();
+        changeSlots(call, count, () -> joining.assign(slots, remove));
+    }
+
+    private static void changeSlots(Call call, int slots, Callable<@Nullable String> task) {
+        PendingOutcome.await(call, (long) BYTES_PER_SLOT * slots, () -> wait(task), RespWriter::ok);
     }
 
     private static void runBlocking(Call call, Callable<@Nullable String> task) {
