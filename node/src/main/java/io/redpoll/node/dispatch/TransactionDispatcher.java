@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 /// Runs transactions: commands are queued after MULTI, and run one after the other at EXEC, with all their keys locked.
 /// Their changes become one journal record. Each event loop has one instance.
 final class TransactionDispatcher {
+
+    /// After this time, a transaction begins no further change of the cluster, as each keeps a worker waiting.
+    private static final long CLUSTER_CHANGES_NS_MAX = TimeUnit.SECONDS.toNanos(30);
     private static final long STEPS_OF_AN_ARGUMENT = 3;
     private static final long STEPS_OF_A_KEY = 2;
     private static final int BYTES_IN_A_STEP = 200;
@@ -352,10 +355,11 @@ final class TransactionDispatcher {
         long beganNs = timer.sinceNs();
         try {
             for (int i = 0; i < queued.count(); i++) {
-                if (timer.sinceNs() - beganNs > ON_LOOP_NS_MAX) {
+                long elapsedNs = timer.sinceNs() - beganNs;
+                if (elapsedNs > ON_LOOP_NS_MAX) {
                     dispatcher.handoff().begin();
                 }
-                runOne(session, i);
+                runOne(session, i, elapsedNs);
                 if (session.outputRefusals() != refusals) {
                     session.reply().truncate(mark); // the client is closed, but all its commands must run
                 }
@@ -369,7 +373,7 @@ final class TransactionDispatcher {
         }
     }
 
-    private void runOne(Session session, int index) {
+    private void runOne(Session session, int index, long elapsedNs) {
         var command = dispatcher.commandOf(session, queued, index);
         timer.next(command, call);
         var current = callOf(session, command, index);
@@ -379,6 +383,9 @@ final class TransactionDispatcher {
             var forbidden = Admission.forbidden(current, User.Context.EXEC);
             if (forbidden != null) {
                 throw forbidden;
+            }
+            if (elapsedNs > CLUSTER_CHANGES_NS_MAX && command.has(Flag.CHANGES_CLUSTER)) {
+                throw CommandException.error("skipped, because the transaction has waited too long for other nodes");
             }
             dispatcher.runQueued(session, command, current, queued, index);
         } catch (CommandException e) {
