@@ -196,7 +196,10 @@ public final class UserChanges {
     private CompletableFuture<@Nullable String> inTurn(Supplier<CompletableFuture<@Nullable String>> change) {
         var outcome = new CompletableFuture<@Nullable String>();
         var previous = lastChange.getAndSet(outcome);
-        var turn = previous.isDone() ? CompletableFuture.<@Nullable String>completedFuture(null) : previous;
+        // Another thread continues, because a long queue of refused changes would overflow the stack.
+        var turn = previous.isDone()
+                ? CompletableFuture.<@Nullable String>completedFuture(null)
+                : previous.whenCompleteAsync((_, _) -> {}, Thread::startVirtualThread);
         var _ = turn.thenCompose(_ -> withRefusal(change)).whenComplete((refusal, failure) -> {
             if (failure == null) {
                 outcome.complete(refusal);
