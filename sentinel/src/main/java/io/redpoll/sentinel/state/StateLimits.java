@@ -7,6 +7,7 @@ import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ChangeUsers;
+import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
@@ -186,7 +187,20 @@ public record StateLimits(long heapBytes) {
         if (growth.exceeds(nodesMax(), StateLimits::nodes)) {
             return heapTooSmall("more nodes");
         }
-        return growth.exceeds(heapBytes / 6, StateLimits::bytesOf) ? heapTooSmall("more data") : Optional.empty();
+        boolean isTooLarge = growth.exceeds(heapBytes / 6, StateLimits::bytesOf)
+                || growth.exceeds(heapBytes / 5, StateLimits::mapBytesOnNodes);
+        return isTooLarge ? heapTooSmall("more data") : Optional.empty();
+    }
+
+    /// The size of the map as nodes measure it, once its transfers have ended. A node with the same heap accepts a
+    /// quarter of `heapBytes`. The end of a transfer is never refused, and can turn each of its ranges into three.
+    private static long mapBytesOnNodes(ControlSnapshot state) {
+        var transfers = ClusterMap.newBuilder().addAllTransfers(state.getMap().getTransfersList());
+        return receivedBytes(state.getMap()) + 2 * receivedBytes(transfers.build());
+    }
+
+    private static long receivedBytes(ClusterMap map) {
+        return map.getSerializedSize() + ParsedSize.of(map);
     }
 
     private static Optional<String> heapTooSmall(String purpose) {

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.redpoll.proto.cluster.SlotRanges;
+import io.redpoll.proto.peer.ParsedSize;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -118,6 +120,24 @@ class StateLimitsTest {
         assertTrue(fill(i -> ControlEntry.newBuilder()
                         .setProposal(Proposal.newBuilder().setTransfer(transfer.setTargetId(node(i).getId()))))
                 > 0);
+    }
+
+    @Test
+    void mapWithManyRangesFitsOnNodesWithTheSameHeap() {
+        var meet = Proposal.newBuilder().setMeet(AddNode.newBuilder().setNode(node(0)));
+        state = state.apply(ControlEntry.newBuilder().setProposal(meet).build()).state();
+
+        fill(i -> {
+            var entry = ControlEntry.newBuilder();
+            var assign = entry.getProposalBuilder().getAssignBuilder().setNodeId(node(0).getId());
+            for (int slot = 160 * i; slot < 160 * (i + 1); slot += 2) {
+                assign.addSlots(SlotRanges.range(slot, slot));
+            }
+            return entry;
+        });
+
+        long bytesMax = SMALL.heapBytes() * HeapBudget.PEERS.bytesMax() / HeapBudget.COMMANDS.bytesMax();
+        assertTrue(state.map().getSerializedSize() + ParsedSize.of(state.map()) <= bytesMax);
     }
 
     @Test
