@@ -101,6 +101,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         control.start();
         if (control.isMember()) {
             hosting.resume(state.slots().map());
+        } else {
+            hosting.deleteFormerState(control.kept());
         }
     }
 

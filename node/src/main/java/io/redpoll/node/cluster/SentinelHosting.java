@@ -124,9 +124,10 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Deletes the Raft log that remains from a former cluster, so that this node does not start that group again.
     ///
-    /// @param joined the map of the cluster that this node is about to join
-    void deleteFormerState(ClusterMap joined) throws IOException {
-        if (!control.isMember() && starting == null && !isListed(joined, control.self())) {
+    /// @param map of the cluster that this node has left or is joining; the log stays if that still needs it
+    void deleteFormerState(ClusterMap map) throws IOException {
+        boolean isNeeded = map.getVersion() == 0 || (map.getNodesCount() > 0 && isListed(map, control.self()));
+        if (!isNeeded && !control.isMember() && starting == null) {
             deleteUnlessRunning();
         }
     }
@@ -157,7 +158,10 @@ public final class SentinelHosting implements AutoCloseable {
                 var theirs = ControlGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(ANSWER_MS_MAX, TimeUnit.MILLISECONDS)
                         .getMap(GetMapRequest.getDefaultInstance());
-                newest = theirs.getVersion() > newest.getVersion() ? theirs : newest;
+                if (theirs.getVersion() > newest.getVersion()
+                        && !(control.isMember() && control.isOfAnotherCluster(theirs))) {
+                    newest = theirs;
+                }
             } catch (StatusRuntimeException unanswered) {
                 // The other sentinel is starting as well, or is down.
             } finally {

@@ -157,7 +157,7 @@ class NextClusterTest {
     @Test
     void memberIgnoresTheMapOfAnotherClusterAtTheAddressOfItsSentinel() {
         var own = next.map;
-        next.begin(FORMER_VERSION, true, NodeEntry.newBuilder().setId(OTHER));
+        next.begin(Integer.MAX_VALUE, true, NodeEntry.newBuilder().setId(OTHER));
         next.map = own;
 
         Await.until("it gets a further map of its own cluster", () -> {
