@@ -114,11 +114,12 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
         return new Outcome(best, "");
     }
 
-    /// Counts nodes with unrelated data as not caught up. Outside strict mode, they can still win if no node with the
+    /// Counts nodes with unrelated data as empty. Outside strict mode, they can still win if no node with the
     /// shard's data answers, because all nodes may have been replaced.
     private List<PromiseReply> markUnrelated(List<PromiseReply> answers) {
-        boolean hasData =
-                answers.stream().anyMatch(reply -> reply.getCaughtUp() && !shard.isUnrelated(reply.getShardId()));
+        boolean hasData = answers.stream()
+                .anyMatch(reply ->
+                        (reply.getCaughtUp() || reply.getKeys() > 0) && !shard.isUnrelated(reply.getShardId()));
         if (!hasData && shard.strictReplicas() == 0) {
             return answers;
         }
@@ -127,6 +128,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                         ? reply.toBuilder()
                                 .setCaughtUp(false)
                                 .setFromSnapshot(false)
+                                .clearKeys()
                                 .build()
                         : reply)
                 .toList();

@@ -24,7 +24,8 @@ record ForcedMasterSelection(@Nullable NodeEntry successor, String text) {
         var best = answers.values().stream()
                 .filter(status -> wanted != null
                         || !status.getNodeId().equals(shard.master().getId()))
-                .max(Comparator.comparing(StatusReply::getCaughtUp)
+                .max(Comparator.<StatusReply, Boolean>comparing(status -> !shard.isUnrelated(status.getShardId()))
+                        .thenComparing(StatusReply::getCaughtUp)
                         .thenComparing(status -> status.getKeys() > 0)
                         .thenComparing(StatusReply::getPosition, MasterSelection.BY_POSITION)
                         .thenComparingInt(status -> ReplicaPriority.preference(ReplicaPriority.of(status))));

@@ -80,7 +80,8 @@ final class Promises {
 
     /// The master is needed because it has the most data. Other nodes are needed if there is no winner without them.
     private boolean needsSlowNode() {
-        boolean hasWinner = ballot.count(replies.values(), candidacy).winner() != null;
+        var winner = ballot.count(replies.values(), candidacy).winner();
+        boolean hasWinner = winner != null && !shard.isUnrelated(winner.getShardId());
         return pending.stream()
                 .filter(node -> !isDown(node))
                 .anyMatch(node -> !hasWinner || (node.equals(shard.master()) && !candidacy.isForced()));
