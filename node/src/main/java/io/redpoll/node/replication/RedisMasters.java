@@ -36,7 +36,7 @@ final class RedisMasters implements AutoCloseable {
     private final Disk disk;
     private final RandomGenerator random;
     private final Feeds feeds;
-    private final BooleanSupplier hasSentinels;
+    private final BooleanSupplier isMonitoredReplica;
     private final BiConsumer<MasterLink, Leader> found;
 
     private volatile TlsContext tls = new TlsContext();
@@ -58,7 +58,7 @@ final class RedisMasters implements AutoCloseable {
             Disk disk,
             RandomGenerator random,
             Feeds feeds,
-            BooleanSupplier hasSentinels,
+            BooleanSupplier isMonitoredReplica,
             BiConsumer<MasterLink, Leader> found) {
         this.data = data;
         this.identity = identity;
@@ -67,7 +67,7 @@ final class RedisMasters implements AutoCloseable {
         this.disk = disk;
         this.random = random;
         this.feeds = feeds;
-        this.hasSentinels = hasSentinels;
+        this.isMonitoredReplica = isMonitoredReplica;
         this.found = found;
     }
 
@@ -139,13 +139,13 @@ final class RedisMasters implements AutoCloseable {
         return 1 + Math.max(identity.promisedEpoch(), data.journal().epochs().epoch());
     }
 
-    /// Begins an epoch in which this node writes its own journal. A monitored node takes a new shard id, so that the
-    /// data of a Redis server does not win an election by its epoch.
+    /// Begins an epoch in which this node writes its own journal. A monitored replica takes a new shard id, so that
+    /// the data of a Redis server does not win an election by its epoch.
     ///
     /// @return the name of the epoch's coordinator
     String promise(long epoch) throws IOException {
         var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong());
-        if (identity.shardId().isEmpty() || hasSentinels.getAsBoolean()) {
+        if (identity.shardId().isEmpty() || isMonitoredReplica.getAsBoolean()) {
             var id = new byte[ID_BYTES];
             random.nextBytes(id);
             identity.adopt(HexFormat.of().formatHex(id), epoch, coordinator);

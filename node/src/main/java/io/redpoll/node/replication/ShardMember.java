@@ -160,7 +160,7 @@ public final class ShardMember implements AutoCloseable {
         writeLease = new WriteLease(state, identity::shardId, grantors, data.time());
         leaseGate = new LeaseGate(writeLease, gate);
         redisMasters = new RedisMasters(
-                data, identity, self, config, disk, random, feeds, standalone::hasSentinels, this::replaceLink);
+                data, identity, self, config, disk, random, feeds, standalone::isMonitoredReplica, this::replaceLink);
         var dataLoss = new DataLossPolicy(
                 data,
                 config,

@@ -186,6 +186,15 @@ final class StandaloneRole {
         return now != null && now.hasSentinels();
     }
 
+    /// Whether sentinels watch this node, and another node of its shard has written its last epoch. Any thread may ask.
+    boolean isMonitoredReplica() {
+        var now = last;
+        return now != null
+                && now.hasSentinels()
+                && now.ledEpoch() != data.journal().epochs().epoch()
+                && !hasAppointedItself();
+    }
+
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.
     synchronized void remember(long led, @Nullable Leader following) throws IOException {
         save(new LastRole(led, following, configured, rewritten, hasSentinels()));
