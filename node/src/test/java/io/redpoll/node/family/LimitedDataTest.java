@@ -11,6 +11,8 @@ import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -95,16 +97,19 @@ class LimitedDataTest {
             for (int read = 0; read < 30; read++) {
                 reader.ask("XREADGROUP GROUP " + group + " c COUNT 1000 STREAMS long >");
             }
-            int streams = 2_800;
-            var keys = new StringBuilder("long");
-            for (int i = 1; i <= streams; i++) {
-                reader.ask("COPY 0 " + i);
-                keys.append(' ').append(i);
-            }
+            int streams = 5_000;
+            eval(reader, "for i = 1, " + streams + " do r('COPY', 0, i) end");
             long before = reader.info("master_repl_offset");
             long roomBytes = reader.info("mem_ceiling") - reader.info("used_memory_rss");
 
-            var reply = reader.ask("XREADGROUP GROUP " + group + " c STREAMS " + keys + " 0" + " >".repeat(streams));
+            String reply;
+            do { // until the largest read that is accepted
+                streams -= 100;
+                var keys =
+                        IntStream.rangeClosed(1, streams).mapToObj(i -> " " + i).collect(Collectors.joining());
+                reply = reader.ask(
+                        "XREADGROUP GROUP " + group + " c STREAMS long" + keys + " 0" + " >".repeat(streams));
+            } while (reply.startsWith("-OOM"));
 
             assertTrue(reply.contains("[$" + streams + ", [[$1-0"), "the last stream is read");
             long recordBytes = reader.info("master_repl_offset") - before;
