@@ -17,6 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// SENTINEL CKQUORUM and FAILOVER with real nodes.
 @Tag("slow")
@@ -49,25 +51,9 @@ class FailoverCommandsTest {
         }
     }
 
-    @Test
-    void replicaThatHasCopiedAnotherMasterGetsTheDataOfItsOwnAgain() throws Exception {
-        int master = all.node("");
-        int replica = all.replicaOf(master, "");
-        int other = all.node("");
-        ask(master, "SET key own");
-        ask(other, "SET key foreign");
-        int sentinel = discoverAndStop(master);
-        ask(replica, "REPLICAOF 127.0.0.1 " + other);
-        await(replica, "GET key", "foreign");
-        await(replica, "ROLE", "connected");
-
-        all.sentinel(sentinel, "sentinel", monitoring(master, 1));
-
-        await(replica, "GET key", "$own");
-    }
-
-    @Test
-    void masterThatHasCopiedAnotherMasterIsReplaced() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void nodeThatHasCopiedAnotherMasterGetsItsOwnDataAgain(boolean isMaster) throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
         int other = all.node("");
@@ -76,12 +62,13 @@ class FailoverCommandsTest {
         await(replica, "GET key", "$own");
         int sentinel = discoverAndStop(master);
 
-        ask(master, "REPLICAOF 127.0.0.1 " + other);
-        await(master, "GET key", "foreign");
-        await(master, "ROLE", "connected");
+        int node = isMaster ? master : replica;
+        ask(node, "REPLICAOF 127.0.0.1 " + other);
+        await(node, "GET key", "foreign");
+        await(node, "ROLE", "connected");
         all.sentinel(sentinel, "sentinel", monitoring(master, 1));
 
-        await(master, "GET key", "$own");
+        await(node, "GET key", "$own");
     }
 
     @Test
