@@ -49,6 +49,9 @@ public final class ReturningSlotGuard {
     @Nullable
     String deleteCopies(int slot, String target) {
         var slots = state.slots();
+        if (target.equals(slots.self())) {
+            return slots.isMovedAway(slot) ? deleteHere.apply(slot) : null;
+        }
         var shard = slots.shardOfNode(target);
         var master = slots.node(target);
         if (shard == null
@@ -56,7 +59,7 @@ public final class ReturningSlotGuard {
                 || !SlotRanges.of(shard.getMovedAwayList()).get(slot)) {
             return null;
         }
-        return target.equals(slots.self()) ? deleteHere.apply(slot) : ask(master, slot);
+        return ask(master, slot);
     }
 
     private @Nullable String ask(NodeEntry master, int slot) {

@@ -7,6 +7,7 @@ import io.redpoll.proto.rpc.SetSlot;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotMove;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -108,7 +109,14 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
     /// Called after any change of the map. Ends moves that have lost their source, their target or their slot, and
     /// clears the "moved away" mark of slots that a shard owns again.
     void tidy() {
-        var left = map.getMovesList().stream().filter(this::isPossible).toList();
+        var slotsByShard = new HashMap<String, BitSet>();
+        var left = map.getMovesList().stream()
+                .filter(move -> move.getSlot() >= 0)
+                .filter(move -> slotsByShard
+                        .computeIfAbsent(move.getSource(), this::slotsOf)
+                        .get(move.getSlot()))
+                .filter(move -> shards.exists(move.getTarget()))
+                .toList();
         if (left.size() < map.getMovesCount()) {
             map.clearMoves().addAllMoves(left);
         }
@@ -126,9 +134,11 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         }
     }
 
-    private boolean isPossible(SlotMove move) {
-        var owner = ownerOf(move.getSlot());
-        return owner != null && owner.getId().equals(move.getSource()) && shards.exists(move.getTarget());
+    private BitSet slotsOf(String shardId) {
+        return SlotRanges.of(map.getShardsList().stream()
+                .filter(shard -> shard.getId().equals(shardId))
+                .flatMap(shard -> shard.getSlotsList().stream())
+                .toList());
     }
 
     private @Nullable ShardEntry ownerOf(int slot) {
