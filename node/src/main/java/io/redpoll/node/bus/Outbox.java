@@ -63,7 +63,8 @@ public final class Outbox {
             long size = size(next);
             bytes.addAndGet(-size);
             all.remove(next);
-            if (size < LARGE_BYTES ? !MemoryCeiling.PROCESS.isExhausted() : MemoryCeiling.PROCESS.hasRoom(size)) {
+            var ceiling = MemoryCeiling.PROCESS;
+            if (size < LARGE_BYTES ? !ceiling.isExhausted() : size <= ceiling.availableBytes()) {
                 return next;
             }
             dropped.increment();

@@ -24,7 +24,7 @@ public final class BacklogLimits {
     ///
     /// @param heldBytes the bytes that are in memory now
     public long backlogBytesMax(long heldBytes) {
-        return Math.max(BACKLOG_BYTES_MIN, heldBytes + ceiling.roomBytes() - ceiling.bytes() / 12);
+        return Math.max(BACKLOG_BYTES_MIN, heldBytes + ceiling.availableBytes() - ceiling.bytes() / 12);
     }
 
     /// How far a replica may be behind; [Long#MAX_VALUE] if there is enough memory.

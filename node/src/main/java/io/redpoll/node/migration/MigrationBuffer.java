@@ -91,12 +91,12 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     /// Whether the commands for a value of this size are likely to fit. They are often larger than the value.
     boolean hasRoom(long valueBytes) {
         long bytes = 3 * valueBytes + PIECE_BYTES;
-        return fullBytes + bytes <= BYTES_MAX && !ceiling.isNear() && ceiling.hasRoom(bytes);
+        return fullBytes + bytes <= BYTES_MAX && !ceiling.isNear() && bytes <= ceiling.availableBytes();
     }
 
     private void requireRoom(long bytes) {
         if ((fullBytes + bytes) / PIECE_BYTES > UNCHECKED_PIECES
-                && (fullBytes > BYTES_MAX || ceiling.isNear() || !ceiling.hasRoom(bytes))) {
+                && (fullBytes > BYTES_MAX || ceiling.isNear() || bytes > ceiling.availableBytes())) {
             var reason = "not enough memory to copy a large value";
             throw new UncheckedIOException(reason, new IOException(reason));
         }

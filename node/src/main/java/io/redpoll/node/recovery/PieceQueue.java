@@ -151,7 +151,7 @@ final class PieceQueue implements AutoCloseable {
 
     /// Fails if a piece is unusually large, and there is no memory for it.
     void requireRoom(long pieceBytes) {
-        if (pieceBytes - MEMORY_BYTES_MIN > stringBytesMax() && !ceiling.hasRoom(pieceBytes)) {
+        if (pieceBytes - MEMORY_BYTES_MIN > stringBytesMax() && pieceBytes > ceiling.availableBytes()) {
             throw failure("no memory for a command of %d bytes".formatted(pieceBytes));
         }
     }

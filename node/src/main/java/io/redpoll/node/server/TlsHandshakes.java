@@ -147,7 +147,7 @@ final class TlsHandshakes {
         int count = pending.size();
         boolean isFull = count + sessions.count() - SurplusConnections.COUNT_MAX >= limits.clientsMax()
                 || heap.usedBytes() >= heap.bytesMax()
-                || !ceiling.hasRoom((count + 1L) * HANDSHAKE_BYTES);
+                || (count + 1L) * HANDSHAKE_BYTES > ceiling.availableBytes();
         if (count < COUNT_MIN || !isFull) {
             return null;
         }
@@ -184,7 +184,7 @@ final class TlsHandshakes {
     /// Counts a connection that has completed its handshake; returns false if there is no memory for it.
     private boolean tryEstablish(Channel channel) {
         int count = sessionCount.get();
-        if (count >= COUNT_MIN && (count >= SESSIONS_MAX || !ceiling.hasRoom(HANDSHAKE_BYTES))) {
+        if (count >= COUNT_MIN && (count >= SESSIONS_MAX || ceiling.availableBytes() < HANDSHAKE_BYTES)) {
             return false;
         }
         removePending(channel);

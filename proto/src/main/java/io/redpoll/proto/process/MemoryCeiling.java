@@ -34,6 +34,8 @@ public final class MemoryCeiling {
     /// Above the ceiling, the process is trimmed each time that it has grown by this much.
     private static final long TRIM_STEP_BYTES = 2 << 20;
 
+    private static final int RESERVABLE_EIGHTHS = 7;
+
     /// More than a core can fill.
     private static final int FILLED_BYTES_PER_NS = 4;
 
@@ -147,11 +149,12 @@ public final class MemoryCeiling {
         return roomBytes() - bytes / 32;
     }
 
-    /// Keeps other callers from reserving this memory, until [#release(long)].
+    /// Keeps other callers from reserving this memory, until [#release(long)]. Reservations never get all of the room,
+    /// because the JVM can grow before they are filled.
     ///
     /// @return false if it does not fit; nothing is reserved then
     public synchronized boolean tryReserve(long moreBytes) {
-        boolean fits = bytes == 0 || moreBytes <= measure() - reservedBytes.get();
+        boolean fits = bytes == 0 || moreBytes <= measure() / 8 * RESERVABLE_EIGHTHS - reservedBytes.get();
         reservedBytes.addAndGet(fits ? moreBytes : 0);
         return fits;
     }

@@ -23,7 +23,15 @@ class MemoryCeilingTest {
         assertTrue(ceiling.tryReserve(30 * MIB));
         assertFalse(ceiling.tryReserve(30 * MIB));
         ceiling.release(30 * MIB);
-        assertTrue(ceiling.tryReserve(50 * MIB));
+        assertTrue(ceiling.tryReserve(30 * MIB));
+    }
+
+    @Test
+    void reservationsLeaveRoomForTheJvm() {
+        usedBytes = ceiling.bytes() - 80 * MIB;
+
+        assertTrue(ceiling.tryReserve(70 * MIB));
+        assertFalse(ceiling.tryReserve(MIB));
     }
 
     @Test
