@@ -18,6 +18,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.redpoll.proto.net.RefusalLog;
 import io.redpoll.proto.process.HeapBudget;
@@ -184,6 +185,8 @@ public final class PeerServer implements AutoCloseable {
                     .channelFactory(() -> listener)
                     .bossEventLoopGroup(PeerLoops.SHARED)
                     .workerEventLoopGroup(PeerLoops.SHARED)
+                    // Netty sets options after the first write, which may have closed the file descriptor.
+                    .withChildOption(ChannelOption.SO_KEEPALIVE, null)
                     .executor(calls)
                     .addStreamTracerFactory(calls)
                     .callExecutor(PeerServer::executorOf)

@@ -4,6 +4,7 @@ import io.netty.channel.AbstractServerChannel;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelInboundHandler;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.DefaultChannelConfig;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
@@ -20,11 +21,12 @@ final class SocketlessListener extends AbstractServerChannel {
     /// server has started.
     ///
     /// Netty's acceptor runs on the connection's event loop, so that the connection cannot close while the acceptor
-    /// sets its socket options. The pipeline would run it on the loop of this listener.
+    /// adds its handlers. The pipeline would run it on the loop of this listener.
     void accept(Channel connection) {
         var acceptor = pipeline().lastContext();
         connection.eventLoop().submit(() -> {
             if (connection.isActive()) {
+                connection.config().setOption(ChannelOption.SO_KEEPALIVE, true);
                 ((ChannelInboundHandler) acceptor.handler()).channelRead(acceptor, connection);
             }
             return null;
