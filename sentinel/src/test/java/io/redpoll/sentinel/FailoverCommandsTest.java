@@ -160,6 +160,25 @@ class FailoverCommandsTest {
         all.awaitEach("SENTINEL REPLICAS mymaster", "s_down,slave");
     }
 
+    /// A Raft leader notices only after a timeout that it is alone. Its election would stop a master for good.
+    @Test
+    void raftLeaderWithoutItsGroupBeginsNoElection() throws Exception {
+        int master = all.node("");
+        all.replicaOf(master, "");
+        var sentinels = all.sentinels(3, monitoring(master, 2) + " --sentinel election-timeout 2500 3000");
+        all.awaitOneGroup();
+        all.awaitEach("SENTINEL REPLICAS mymaster", "master-link-status, $ok");
+        Await.until("the shard id is recorded", () -> all.countInLog("has the shard id") > 0);
+        int leader = Deployment.group(sentinels.getFirst()).getLeader().getPort();
+        all.stop(sentinels.stream().filter(port -> port != leader).toList());
+        long elections = all.countInLog("+new-epoch");
+
+        assertEquals("+OK", ask(master, "REPLICAOF 127.0.0.1 " + Ports.take()));
+
+        Await.until("the leader steps down", () -> !Deployment.group(leader).hasLeader());
+        assertEquals(elections, all.countInLog("+new-epoch"));
+    }
+
     @Test
     void quorumCheckNamesTheLoginThatANodeRefuses() throws Exception {
         var advice = "sentinel auth-user and auth-pass for mymaster";

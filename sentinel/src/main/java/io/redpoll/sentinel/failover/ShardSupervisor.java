@@ -157,7 +157,11 @@ final class ShardSupervisor {
             }
             switch (diagnose(shard.get())) {
                 case ADOPT -> adopt(shard.get());
-                case ELECT -> elect(shard.get(), keptData(shard.get()));
+                case ELECT -> {
+                    if (canCommit(shard.get()) && diagnose(shard.get()) == Diagnosis.ELECT) {
+                        elect(shard.get(), keptData(shard.get()));
+                    }
+                }
                 case KEEP_MASTER -> keepMaster(shard.get());
                 case FAIL_OVER -> failOver(shard.get());
                 case WELL -> {
@@ -283,7 +287,7 @@ final class ShardSupervisor {
 
     private void failOver(Shard shard) throws IOException {
         events.tell("+try-failover", shard, shard.master());
-        if (!health.hasCrashed(shard.master()) && !mayReplaceSilentMaster(shard)) {
+        if (!(health.hasCrashed(shard.master()) ? mayReplaceCrashedMaster(shard) : mayReplaceSilentMaster(shard))) {
             return;
         }
         events.tell("+elected-leader", shard, shard.master());
@@ -292,6 +296,11 @@ final class ShardSupervisor {
         } else {
             events.tell("-failover-abort-no-good-slave", shard, shard.master());
         }
+    }
+
+    /// Saves the time of a commit, unless the election would stop a replica that was promoted by hand.
+    private boolean mayReplaceCrashedMaster(Shard shard) throws IOException {
+        return Diagnosis.successor(shard, node -> verdict(shard, node)).isEmpty() || canCommit(shard);
     }
 
     /// A master that is silent may only be slow. Once a replica has promised a new epoch, the master needs an
@@ -303,11 +312,20 @@ final class ShardSupervisor {
             events.tell("-failover-abort-no-good-slave", shard, shard.master());
             return false;
         }
-        elections.requireMajority();
+        if (!canCommit(shard)) {
+            return false;
+        }
         if (!health.of(shard.master(), shard).objectivelyDown()) {
             events.tell("-failover-abort-master-is-back", shard, shard.master());
             return false;
         }
+        return true;
+    }
+
+    /// Whether this sentinel could commit the result of an election. If it cannot, its election would leave the
+    /// shard without a master. A Raft leader notices only after a timeout that it has lost its majority.
+    private boolean canCommit(Shard shard) throws IOException {
+        elections.requireMajority();
         // The commit may have taken long, and another sentinel may have replaced the master meanwhile.
         return group.leads()
                 && group.state()
