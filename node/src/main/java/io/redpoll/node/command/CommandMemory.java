@@ -1,6 +1,7 @@
 package io.redpoll.node.command;
 
 import io.redpoll.node.store.LoadLimit;
+import io.redpoll.proto.process.ForcedReservation;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MemoryCeiling;
@@ -11,7 +12,7 @@ import java.util.function.BooleanSupplier;
 
 /// The memory that a command reserves until it ends. It must do so before it changes anything: if the memory is not
 /// free, the command starts again on a worker thread, waits there for a moment, and then fails. Commands that a master
-/// has accepted reserve nothing, because they must run. Used by the thread of its [Call].
+/// has accepted force a reservation, because they must run. Used by the thread of its [Call].
 public final class CommandMemory {
     /// Smaller amounts fit into the margins of the [MemoryCeiling] and the [HeapBudget].
     private static final int UNRESERVED_BYTES_MAX = 1 << 20;
@@ -38,6 +39,7 @@ public final class CommandMemory {
     private final Call call;
     private final HeapAccount heap = HeapBudget.COMMANDS.open();
     private final MemoryReservation step = new MemoryReservation(MemoryCeiling.PROCESS);
+    private final ForcedReservation forced = new ForcedReservation(MemoryCeiling.PROCESS);
     private long reservedBytes;
     private long unreservedBytes;
     private long resultBytes;
@@ -119,6 +121,7 @@ public final class CommandMemory {
     /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
     public void awaitRoom(long bytes) {
         LargeResults.OF_PROCESS.awaitRoom(bytes);
+        forced.grow(bytes);
         call.data().awaitRoom(bytes);
     }
 
@@ -228,6 +231,7 @@ public final class CommandMemory {
             LargeResults.OF_PROCESS.end();
         }
         step.close();
+        forced.close();
         unreservedBytes = 0;
         resultBytes = 0;
     }

@@ -432,6 +432,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         } catch (RuntimeException e) {
             var error = Execution.errorOf(command, e);
             throw error == CommandException.INTERNAL ? e : error;
+        } finally {
+            call.memory().release();
         }
     }
 

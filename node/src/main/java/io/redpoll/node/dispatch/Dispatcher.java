@@ -575,7 +575,10 @@ public final class Dispatcher implements Runner {
     }
 
     private static boolean needsMemory(Command command) {
-        return command.mayAddData || (command.mayAllocate && MemoryCeiling.PROCESS.isExhausted());
+        var ceiling = MemoryCeiling.PROCESS;
+        return command.mayAddData
+                || (command.mayAllocate && ceiling.isExhausted())
+                || (command.isWrite && ceiling.isOverbooked()); // for the journal
     }
 
     /// Holds the command back while too many keyspace events wait to be compared with patterns.

@@ -7,6 +7,7 @@ import io.redpoll.node.store.LoadLimit;
 import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.process.ForcedReservation;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.nio.ByteBuffer;
 
@@ -23,6 +24,7 @@ final class ReassemblyBuffer implements AutoCloseable {
 
     private static final int KEPT_BYTES = 1 << 20;
 
+    private final ForcedReservation copies = new ForcedReservation(MemoryCeiling.PROCESS);
     private ByteBuf buffer = allocate();
 
     private static ByteBuf allocate() {
@@ -47,6 +49,7 @@ final class ReassemblyBuffer implements AutoCloseable {
                     "a record or command of more than %d bytes, the largest possible".formatted(BYTES_MAX));
         }
         if (size > KEPT_BYTES) {
+            copies.grow(2L * size); // in the journal and in the data
             LoadLimit.requireReplicaRoom(size); // it is copied when the buffer grows, and when it is applied
         }
         buffer = GrowingBuffers.makeRoom(buffer, length);
@@ -69,6 +72,7 @@ final class ReassemblyBuffer implements AutoCloseable {
         if (left == 0) {
             clear();
         } else if (bytes > 0) {
+            copies.close();
             Memory.move(address() + bytes, address(), left);
             buffer.writerIndex(left);
             if (left <= KEPT_BYTES && buffer.capacity() > 4 * KEPT_BYTES) {
@@ -78,6 +82,7 @@ final class ReassemblyBuffer implements AutoCloseable {
     }
 
     void clear() {
+        copies.close();
         if (buffer.capacity() > KEPT_BYTES) {
             buffer.release();
             buffer = allocate();
@@ -87,6 +92,7 @@ final class ReassemblyBuffer implements AutoCloseable {
 
     @Override
     public void close() {
+        copies.close();
         buffer.release();
     }
 }

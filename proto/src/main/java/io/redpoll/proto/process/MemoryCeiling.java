@@ -34,7 +34,8 @@ public final class MemoryCeiling {
     /// Above the ceiling, the process is trimmed each time that it has grown by this much.
     private static final long TRIM_STEP_BYTES = 2 << 20;
 
-    private static final int RESERVABLE_EIGHTHS = 7;
+    /// Reservations keep one more byte free for this many, because the JVM can grow before they are filled.
+    private static final int RESERVED_BYTES_PER_SPARE_BYTE = 7;
 
     /// More than a core can fill.
     private static final int FILLED_BYTES_PER_NS = 4;
@@ -53,6 +54,12 @@ public final class MemoryCeiling {
     private volatile long roomBytes;
     private volatile long validUntilNs;
     private final AtomicLong reservedBytes = new AtomicLong();
+
+    /// The part of [#reservedBytes] that belongs to [ForcedReservation]s.
+    private final AtomicLong forcedBytes = new AtomicLong();
+
+    /// The part of the heap that was not resident when the reservations were made, and on which they may rely.
+    private volatile long reservedHeapBytes;
 
     /// @param limitBytes 0 for none
     /// @param usedBytes measures the process; called by one thread at a time
@@ -94,7 +101,14 @@ public final class MemoryCeiling {
 
     /// By how much the process would be above its ceiling if all of the heap were resident; 0 if it would not.
     static long missingHeapBytes() {
-        return LIMIT_BYTES == 0 ? 0 : Math.max(0, -PROCESS.availableBytes() + COMMITTED.lentHeapBytes());
+        if (LIMIT_BYTES == 0) {
+            return 0;
+        }
+        long roomBytes = PROCESS.roomBytes();
+        long lentBytes = COMMITTED.lentHeapBytes();
+        // Reservations may be filled already. So they keep the heap from growing, but do not make it shrink.
+        long takenBytes = Math.min(PROCESS.reservedHeapBytes, lentBytes - PROCESS.unreservedBytes());
+        return Math.max(0, Math.max(lentBytes - roomBytes, takenBytes));
     }
 
     /// Lets a container's process measure and trim itself in time. Code that allocates and frees buffers without a
@@ -120,14 +134,14 @@ public final class MemoryCeiling {
 
     /// Like [#roomBytes()], without the reservations. One that is being filled counts twice.
     public long unreservedBytes() {
-        return bytes == 0 ? UNLIMITED : roomBytes() - reservedBytes.get();
+        return bytes == 0 ? UNLIMITED : roomBytes() - withSpare(reservedBytes.get());
     }
 
-    /// The room for memory that grows without a reservation, such as caches and the heap. Reservations reduce it,
+    /// The room for memory that grows without a reservation, such as caches. Reservations reduce it,
     /// but not below 0, because they may be filled already.
     public long availableBytes() {
         long room = roomBytes();
-        return room <= 0 ? room : Math.max(0, room - reservedBytes.get());
+        return room <= 0 ? room : Math.max(0, unreservedBytes());
     }
 
     public boolean hasRoom(long moreBytes) {
@@ -137,6 +151,11 @@ public final class MemoryCeiling {
     /// Whether the process is so far above its ceiling that even small allocations must be refused.
     public boolean isExhausted() {
         return !hasRoom(-EXCESS_BYTES_MAX);
+    }
+
+    /// Whether the process may [be exhausted][#isExhausted()] when its reservations are filled.
+    public boolean isOverbooked() {
+        return reservedBytes.get() > 0 && unreservedBytes() < -EXCESS_BYTES_MAX;
     }
 
     /// Whether so little is left that new writes should wait. The rest is for those that have begun.
@@ -149,19 +168,42 @@ public final class MemoryCeiling {
         return roomBytes() - bytes / 32;
     }
 
-    /// Keeps other callers from reserving this memory, until [#release(long)]. Reservations never get all of the room,
-    /// because the JVM can grow before they are filled.
+    /// Keeps other callers from reserving this memory, until [#release(long)].
     ///
     /// @return false if it does not fit; nothing is reserved then
     public synchronized boolean tryReserve(long moreBytes) {
-        boolean fits = bytes == 0 || moreBytes <= measure() / 8 * RESERVABLE_EIGHTHS - reservedBytes.get();
-        reservedBytes.addAndGet(fits ? moreBytes : 0);
+        boolean fits = bytes == 0 || withSpare(reservedBytes.get() + moreBytes) <= measure();
+        if (fits) {
+            reserve(moreBytes);
+        }
         return fits;
     }
 
+    private static long withSpare(long reserved) {
+        return reserved + reserved / RESERVED_BYTES_PER_SPARE_BYTE;
+    }
+
     /// Like [#tryReserve(long)], even if it does not fit.
-    void reserve(long moreBytes) {
-        reservedBytes.addAndGet(moreBytes);
+    synchronized void reserve(long moreBytes) {
+        boolean isFirst = reservedBytes.getAndAdd(moreBytes) == 0;
+        reservedHeapBytes = Math.max(isFirst ? 0 : reservedHeapBytes, COMMITTED.lentHeapBytes());
+        validUntilNs = clock.nowNs();
+    }
+
+    /// See [ForcedReservation#grow(long)]; returns how long it has waited.
+    long force(long moreBytes, long waitNsMax) {
+        reserve(moreBytes);
+        forcedBytes.addAndGet(moreBytes);
+        long beganNs = clock.nowNs();
+        while (isOverbooked() && reservedBytes.get() > forcedBytes.get() && clock.nowNs() - beganNs < waitNsMax) {
+            clock.parkNs(this, INTERVAL_NS_MIN);
+        }
+        return clock.nowNs() - beganNs;
+    }
+
+    void releaseForced(long reserved) {
+        forcedBytes.addAndGet(-reserved);
+        release(reserved);
     }
 
     /// Counts memory as used that will be filled later, even if it does not fit. Unlike a reservation, this also
@@ -186,7 +228,8 @@ public final class MemoryCeiling {
         long room = ceiling == 0 ? UNLIMITED : ceiling - trimmedBytes(ceiling) - promisedBytes;
         roomBytes = room;
         bytes = ceiling;
-        validUntilNs = clock.nowNs() + Math.clamp(room / FILLED_BYTES_PER_NS / cores, INTERVAL_NS_MIN, INTERVAL_NS_MAX);
+        long fillNs = (room - withSpare(reservedBytes.get())) / FILLED_BYTES_PER_NS / cores;
+        validUntilNs = clock.nowNs() + Math.clamp(fillNs, INTERVAL_NS_MIN, INTERVAL_NS_MAX);
         return room;
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.testing.Await;
 import org.junit.jupiter.api.Test;
 
 class MemoryCeilingTest {
@@ -37,13 +38,41 @@ class MemoryCeilingTest {
     @Test
     void reservedMemoryIsNotAvailableForCaches() {
         usedBytes = ceiling.bytes() - 50 * MIB;
-        assertTrue(ceiling.tryReserve(30 * MIB));
-        assertEquals(20 * MIB, ceiling.availableBytes());
+        assertTrue(ceiling.tryReserve(35 * MIB));
+        assertEquals(10 * MIB, ceiling.availableBytes());
 
-        usedBytes += 30 * MIB;
+        usedBytes += 35 * MIB;
         nowNs += 1_000_000_000;
 
         assertEquals(0, ceiling.availableBytes());
+    }
+
+    @Test
+    void noticesGrowthIntoReservedRoomSoon() {
+        usedBytes = ceiling.bytes() - 160 * MIB;
+        assertTrue(ceiling.tryReserve(140 * MIB));
+        assertFalse(ceiling.isOverbooked());
+
+        usedBytes += 10 * MIB;
+        nowNs += 500_000;
+
+        assertTrue(ceiling.isOverbooked());
+    }
+
+    @Test
+    void writeOfAMasterWaitsForClientsAndKeepsItsRoom() throws InterruptedException {
+        usedBytes = ceiling.bytes() - 80 * MIB;
+        assertTrue(ceiling.tryReserve(60 * MIB));
+
+        try (var forced = new ForcedReservation(ceiling)) {
+            var write = Thread.ofPlatform().daemon().start(() -> forced.grow(60 * MIB));
+            Await.until("the write waits", () -> write.getState() == Thread.State.TIMED_WAITING);
+            ceiling.release(60 * MIB);
+            write.join();
+
+            assertFalse(ceiling.tryReserve(60 * MIB));
+        }
+        assertTrue(ceiling.tryReserve(60 * MIB));
     }
 
     @Test
