@@ -534,7 +534,7 @@ public final class Dispatcher implements Runner {
         } else if (batchBeganNs - evictionFailedNs < EVICTION_RETRY_NS && command.isRead && !isShort) {
             return;
         }
-        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && needsMemory(command)), session);
+        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && needsMemory(command, session)), session);
         if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
             memory.holdBack();
         }
@@ -574,11 +574,15 @@ public final class Dispatcher implements Runner {
         }
     }
 
-    private static boolean needsMemory(Command command) {
-        var ceiling = MemoryCeiling.PROCESS;
+    private boolean needsMemory(Command command, Session session) {
         return command.mayAddData
-                || (command.mayAllocate && ceiling.isExhausted())
-                || (command.isWrite && ceiling.isOverbooked()); // for the journal
+                || (command.mayAllocate && MemoryCeiling.PROCESS.isExhausted())
+                || (command.isWrite && isOverbooked(session));
+    }
+
+    /// Whether all writes of this session must wait for the commands that have reserved the memory.
+    boolean isOverbooked(Session session) {
+        return isShort(session) && MemoryCeiling.PROCESS.isOverbooked();
     }
 
     /// Holds the command back while too many keyspace events wait to be compared with patterns.
@@ -609,7 +613,7 @@ public final class Dispatcher implements Runner {
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
         // delete keys. Near the ceiling, which may pass in a moment, only commands that add data wait.
-        boolean grows = isShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
+        boolean grows = isShort(session) ? needsMemory(command, session) : session.caller() != Caller.INTERNAL;
         makeRoom(grows || command.has(Flag.GROWS), session);
         transactions.queue(session, command, call, requests, request);
     }

@@ -71,7 +71,8 @@ final class DispatcherServices implements DispatchControl {
     public void runQueued(Session session) {
         var transaction = session.transaction();
         if (transaction != null && transaction.isOpen() && !transaction.isRefused()) {
-            makeRoomForQueued(session, transaction.grows());
+            makeRoomForQueued(
+                    session, transaction.grows() || (transaction.hasWrites() && dispatcher.isOverbooked(session)));
         }
         transactions.run(session);
     }

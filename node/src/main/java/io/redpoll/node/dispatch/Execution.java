@@ -42,6 +42,9 @@ final class Execution implements KeyChangeListener {
     /// A transaction or script that adds less data is not stopped half-way because others have filled the process.
     private static final int SMALL_GROUP_BYTES_MAX = 1 << 20;
 
+    /// Nor is one with fewer writes stopped because others have reserved the memory.
+    private static final int SMALL_GROUP_WRITES_MAX = 256;
+
     private final ServingState state;
     private final Keyspace keyspace;
     private final Access access;
@@ -68,6 +71,8 @@ final class Execution implements KeyChangeListener {
 
     /// The size of the data at that time.
     private long groupBeganBytes;
+
+    private long groupWrites;
 
     Execution(
             DispatchContext shared,
@@ -121,6 +126,7 @@ final class Execution implements KeyChangeListener {
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
     void beginGroup() {
         recorder.beginGroup();
+        groupWrites = 0;
         groupCeilingBytes = keyspace.ceilingBytes();
         groupBeganBytes = keyspace.usedMemory();
     }
@@ -138,8 +144,11 @@ final class Execution implements KeyChangeListener {
         }
         if (call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX) {
             call.memory().requireRoomForData();
-        } else if (call.command().mayAllocate && MemoryCeiling.PROCESS.isExhausted()) {
-            call.memory().require(0);
+        } else if (call.command().mayAllocate) {
+            var ceiling = MemoryCeiling.PROCESS;
+            if (ceiling.isExhausted() || (++groupWrites > SMALL_GROUP_WRITES_MAX && ceiling.isOverbooked())) {
+                call.memory().require(0);
+            }
         }
         run(call, slot, start, length, nowMs);
     }

@@ -54,7 +54,8 @@ public final class Evacuation {
     /// Whether a block must be moved, and there is room for that. Called by the thread that began the evacuation, for a
     /// block that nobody frees meanwhile.
     public boolean concerns(long address) {
-        return spans.isLeaving(address) && (MemoryCeiling.PROCESS.hasRoom(0) || slab.reserved() <= reservedBytesMax);
+        return spans.isLeaving(address)
+                && (MemoryCeiling.PROCESS.availableBytes() > 0 || slab.reserved() <= reservedBytesMax);
     }
 
     /// How many regions were chosen.

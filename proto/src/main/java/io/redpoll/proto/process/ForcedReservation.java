@@ -3,16 +3,18 @@ package io.redpoll.proto.process;
 import java.util.concurrent.TimeUnit;
 /// Room under a [MemoryCeiling] for a write that cannot be refused, such as that of a master. Used by one thread at a
 /// time.
+import java.util.concurrent.locks.LockSupport;
 
 public final class ForcedReservation implements AutoCloseable {
     /// The margin of the ceiling covers less.
     private static final int STEP_BYTES = 4 << 20;
 
-    private static final long WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    /// The sum of all waits until there is room again. A client may need a lock that the waiting thread holds.
+    private static final int WAIT_MS_MAX = 5_000;
 
     private final MemoryCeiling ceiling;
     private long reservedBytes;
-    private long waitedNs;
+    private int waitedMs;
 
     public ForcedReservation(MemoryCeiling ceiling) {
         this.ceiling = ceiling;
@@ -21,9 +23,16 @@ public final class ForcedReservation implements AutoCloseable {
     /// Enlarges the reservation to this size. If clients have reserved the same room, waits some seconds for them.
     public void grow(long bytes) {
         if (bytes - reservedBytes >= STEP_BYTES) {
-            waitedNs += ceiling.force(bytes - reservedBytes, WAIT_NS_MAX - waitedNs);
+            ceiling.force(bytes - reservedBytes);
             reservedBytes = bytes;
         }
+        for (; ceiling.isOverbookedByClients(); waitedMs++) {
+            if (waitedMs == WAIT_MS_MAX) {
+                return;
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+        waitedMs = 0;
     }
 
     /// The object can be used again.
@@ -32,7 +41,6 @@ public final class ForcedReservation implements AutoCloseable {
         if (reservedBytes > 0) {
             ceiling.releaseForced(reservedBytes);
             reservedBytes = 0;
-            waitedNs = 0;
         }
     }
 }

@@ -190,15 +190,13 @@ public final class MemoryCeiling {
         validUntilNs = clock.nowNs();
     }
 
-    /// See [ForcedReservation#grow(long)]; returns how long it has waited.
-    long force(long moreBytes, long waitNsMax) {
+    void force(long moreBytes) {
         reserve(moreBytes);
         forcedBytes.addAndGet(moreBytes);
-        long beganNs = clock.nowNs();
-        while (isOverbooked() && reservedBytes.get() > forcedBytes.get() && clock.nowNs() - beganNs < waitNsMax) {
-            clock.parkNs(this, INTERVAL_NS_MIN);
-        }
-        return clock.nowNs() - beganNs;
+    }
+
+    boolean isOverbookedByClients() {
+        return isOverbooked() && reservedBytes.get() > forcedBytes.get();
     }
 
     void releaseForced(long reserved) {
