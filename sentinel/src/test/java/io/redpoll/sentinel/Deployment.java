@@ -63,7 +63,7 @@ final class Deployment implements AutoCloseable {
         return port;
     }
 
-    private void startNode(int port) throws Exception {
+    void startNode(int port) throws Exception {
         nodes.put(port, InProcessNodes.start(Objects.requireNonNull(nodeArguments.get(port))));
     }
 

@@ -102,7 +102,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         if (control.isMember()) {
             hosting.resume(state.slots().map());
         } else {
-            hosting.deleteFormerState(control.kept());
+            hosting.resumeIfNeeded(control.kept());
         }
     }
 

@@ -397,7 +397,8 @@ public final class ControlLink implements AutoCloseable {
             return null;
         } catch (TimeoutException | ExecutionException noSuccessor) {
             return "The node has left the cluster, but still runs one of its sentinels. Do not stop it until its log"
-                    + " says: This node has stopped its sentinel. If that cluster is gone, restart this node";
+                    + " says: This node has stopped its sentinel. If that cluster is gone, stop this node and delete"
+                    + " its directory 'sentinel'";
         } finally {
             listeners.remove(listener);
         }

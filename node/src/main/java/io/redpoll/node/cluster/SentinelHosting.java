@@ -107,6 +107,19 @@ public final class SentinelHosting implements AutoCloseable {
         }
     }
 
+    /// Like [#resume(ClusterMap)], for a node that has left its cluster: only if the sentinels in the remaining nodes
+    /// are no majority, and so cannot replace this one.
+    void resumeIfNeeded(ClusterMap kept) throws IOException {
+        deleteFormerState(kept);
+        long remaining = kept.getNodesList().stream()
+                .filter(node -> !node.getFailing() && isListed(kept, node))
+                .count();
+        if (kept.getVersion() > 0 && 2 * remaining <= kept.getSentinelsCount() && Files.exists(directory)) {
+            control.takeNow(kept);
+            resume(kept);
+        }
+    }
+
     private void resumeNow(ClusterMap kept) {
         try {
             var newest = newest(kept);

@@ -1,0 +1,40 @@
+package io.redpoll.sentinel;
+
+import static io.redpoll.sentinel.Deployment.ask;
+import static io.redpoll.sentinel.Deployment.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.redpoll.testing.Await;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+class ForgottenSentinelTest {
+    @Test
+    void onlySentinelIsReplacedAfterARestartOfItsNode(@TempDir Path directory) throws Exception {
+        try (var all = new Deployment(directory)) {
+            int owner = all.node(" --cluster-enabled yes");
+            int host = all.node(" --cluster-enabled yes");
+            ask(owner, "CLUSTER ADDSLOTSRANGE 0 16383");
+            assertEquals("+OK", ask(owner, "CLUSTER MEET 127.0.0.1 " + host));
+            await(host, "CLUSTER INFO", "cluster_state:ok");
+            var id = ask(host, "CLUSTER MYID").substring(1);
+            // A file in place of its directory keeps the replacement from starting too early.
+            var obstacle = Files.createFile(directory.resolve("node-" + owner).resolve("sentinel"));
+            assertEquals("+OK", ask(owner, "CLUSTER FORGET " + id));
+            await(host, "CLUSTER INFO", "cluster_known_nodes:1");
+            all.stopNode(owner);
+            Files.delete(obstacle);
+
+            all.restartNode(host);
+            all.startNode(owner);
+
+            await(owner, "SET k v", "+OK");
+            var formerLog = directory.resolve("node-" + host).resolve("sentinel");
+            Await.until("the sentinel is replaced", () -> !Files.exists(formerLog));
+        }
+    }
+}
