@@ -2,6 +2,7 @@ package io.redpoll.sentinel.raft;
 
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
+import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.StateLimits;
@@ -134,6 +135,9 @@ final class EntryAdmission {
 
     private RaftClientReply commitWithinLimits(RaftClientRequest request, Commit commit) throws IOException {
         var entry = parse(request);
+        if (entry.getJoin().getInNode() && isRemoved(entry.getJoin())) {
+            return refusal(request, "this sentinel is not a member any more");
+        }
         var reason = LIMITS.refusal(state.get(), entry);
         if (reason.isEmpty()) {
             return commit.run();
@@ -141,6 +145,18 @@ final class EntryAdmission {
         return entry.hasProposal()
                 ? refusal(request, reason.get())
                 : reply(request, ControlOutcome.newBuilder().setReason(reason.get()));
+    }
+
+    /// Whether all members are other sentinels. A node would never replace a removed sentinel that the map lists again.
+    /// Its own address proves nothing, because the log may have a former one.
+    private boolean isRemoved(SentinelEntry joining) throws IOException {
+        var others = state.get().sentinels().stream()
+                .filter(listed -> !listed.getId().equals(joining.getId()))
+                .map(listed -> new Member(listed.getHost(), listed.getPort()))
+                .filter(member -> !member.equals(new Member(joining.getHost(), joining.getPort())))
+                .toList();
+        return server.getDivision(RaftInstance.GROUP).getRaftConf().getCurrentPeers().stream()
+                .allMatch(peer -> others.contains(Peer.of(peer).member()));
     }
 
     /// Looks like a refusal by the state machine, which every version understands.

@@ -54,7 +54,10 @@ final class GroupClient implements AutoCloseable {
     static final int UNKNOWN_LEADERS_MAX = 3;
 
     private static final long PAUSE_MS_MAX = 200;
-    private static final long EMPTY_ENTRY_PERIOD_MS = 1_000;
+    private static final long EMPTY_ENTRY_PERIOD_MS_MIN = 1_000;
+
+    /// Ratis gives up a change whose new members are gone only if it gets no entry for an election timeout.
+    private static final long EMPTY_ENTRY_PERIOD_MS_MAX = 8_000;
 
     private final ClientId id = ClientId.randomId();
     private final RaftTransport transport;
@@ -102,7 +105,9 @@ final class GroupClient implements AutoCloseable {
         // If the leader has missed a reply from a new member, it learns that the member is up to date only after
         // sending another entry.
         Future<RaftClientReply> emptyEntry = null;
-        while (await(change, EMPTY_ENTRY_PERIOD_MS) == null) {
+        long periodMs = EMPTY_ENTRY_PERIOD_MS_MIN;
+        while (await(change, periodMs) == null) {
+            periodMs = Math.min(periodMs + periodMs / 2, EMPTY_ENTRY_PERIOD_MS_MAX);
             if (emptyEntry == null || emptyEntry.isDone()) {
                 emptyEntry = start(() -> submit(existing, noChange()));
             }

@@ -320,6 +320,24 @@ class ControlGroupTest {
         }
     }
 
+    @Test
+    void removedSentinelOfANodeCannotListItselfAgain() throws Exception {
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            var group = member.group;
+            Await.until("it leads", group::leads);
+            var entry = SentinelEntry.newBuilder().setInNode(true).setHost(SELF.host());
+
+            group.propose(
+                    ControlEntry.newBuilder().setJoin(entry.setId("member").setPort(SELF.port())));
+            group.propose(
+                    ControlEntry.newBuilder().setJoin(entry.setId("removed").setPort(1)));
+
+            assertEquals(
+                    List.of("member"),
+                    group.state().sentinels().stream().map(SentinelEntry::getId).toList());
+        }
+    }
+
     private static ControlEntry.Builder joining(String id) {
         return ControlEntry.newBuilder().setJoin(SentinelEntry.newBuilder().setId(id));
     }
