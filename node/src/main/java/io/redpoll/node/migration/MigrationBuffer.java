@@ -10,6 +10,7 @@ import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,11 +36,13 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     private final KeyCommandWriter keys = new KeyCommandWriter(text, this::endIfFull);
     private final Queue<ByteBuf> full = new ArrayDeque<>();
     private final MemoryCeiling ceiling;
+    private final MemoryReservation room;
     private long addedBytes;
     private long fullBytes;
 
     MigrationBuffer(MemoryCeiling ceiling) {
         this.ceiling = ceiling;
+        this.room = new MemoryReservation(ceiling);
         text.checkGrowth(bytes -> requireRoom(bytes - text.size()));
     }
 
@@ -95,8 +98,12 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     }
 
     private void requireRoom(long bytes) {
+        room.close();
         if ((fullBytes + bytes) / PIECE_BYTES > UNCHECKED_PIECES
-                && (fullBytes > BYTES_MAX || ceiling.isNear() || bytes > ceiling.availableBytes())) {
+                && (fullBytes > BYTES_MAX
+                        || ceiling.isNear()
+                        || bytes > ceiling.availableBytes()
+                        || !room.tryGrow(bytes))) {
             var reason = "not enough memory to copy a large value";
             throw new UncheckedIOException(reason, new IOException(reason));
         }
@@ -110,6 +117,7 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     /// Returns the next piece, which the caller must release; null if there is none.
     @Nullable
     ByteBuf take() {
+        room.close();
         var piece = full.poll();
         if (piece == null) {
             return text.take();

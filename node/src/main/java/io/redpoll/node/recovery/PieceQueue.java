@@ -6,6 +6,7 @@ import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.file.PrivateFiles;
 import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.proto.process.MemoryReservation;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,6 +15,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,9 @@ final class PieceQueue implements AutoCloseable {
     /// The limit of the file, as a multiple of the ceiling. Commands repeat their key, so they have no other bound.
     private static final int FILE_CEILINGS_MAX = 16;
 
+    /// How long a large piece waits for memory that others have only reserved.
+    private static final int RESERVATION_WAIT_MS_MAX = 1_000;
+
     /// Without a ceiling, the file may be as large as the machine's memory, and the queue may take its buffers.
     private static final ProcessMemoryLimit MACHINE = ProcessMemoryLimit.ofMachine();
 
@@ -43,6 +49,7 @@ final class PieceQueue implements AutoCloseable {
 
     private final Path path;
     private final MemoryCeiling ceiling;
+    private final MemoryReservation room;
     private final Queue<Entry> entries = new ArrayDeque<>();
     private @Nullable FileChannel file;
     private long memoryBytes;
@@ -53,6 +60,7 @@ final class PieceQueue implements AutoCloseable {
     PieceQueue(Path directory, String purpose, MemoryCeiling ceiling) {
         this.path = TemporaryFile.in(directory, purpose, "rdb");
         this.ceiling = ceiling;
+        this.room = new MemoryReservation(ceiling);
     }
 
     /// The length above which a string should be spread over several pieces. Four copies of a shorter one fit into the
@@ -64,6 +72,7 @@ final class PieceQueue implements AutoCloseable {
 
     /// Adds a piece. The queue owns it from now on, also if this fails.
     void add(ByteBuf piece) {
+        room.close();
         int length = piece.readableBytes();
         if (fitsInMemory(memoryBytes + length)) {
             entries.add(new Entry(piece, length));
@@ -129,9 +138,9 @@ final class PieceQueue implements AutoCloseable {
     }
 
     private ByteBuf read(int length) {
-        requireRoom(length);
+        reserve(length);
         var piece = UnpooledByteBufAllocator.DEFAULT.directBuffer(length);
-        try {
+        try (room) {
             while (piece.isWritable()) {
                 if (piece.writeBytes(file(), readPosition + piece.writerIndex(), piece.writableBytes()) < 0) {
                     throw new EOFException();
@@ -149,10 +158,14 @@ final class PieceQueue implements AutoCloseable {
         return piece;
     }
 
-    /// Fails if a piece is unusually large, and there is no memory for it.
-    void requireRoom(long pieceBytes) {
-        if (pieceBytes - MEMORY_BYTES_MIN > stringBytesMax() && pieceBytes > ceiling.availableBytes()) {
-            throw failure("no memory for a command of %d bytes".formatted(pieceBytes));
+    /// Reserves the memory for an unusually large piece until it is [added][#add(ByteBuf)]; fails if there is none.
+    void reserve(long pieceBytes) {
+        boolean isLarge = pieceBytes - MEMORY_BYTES_MIN > stringBytesMax();
+        for (int waitedMs = 0; isLarge && !room.tryRenew(pieceBytes); waitedMs++) {
+            if (waitedMs == RESERVATION_WAIT_MS_MAX || !ceiling.hasRoom(pieceBytes)) {
+                throw failure("no memory for a command of %d bytes".formatted(pieceBytes));
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 
@@ -168,6 +181,7 @@ final class PieceQueue implements AutoCloseable {
     /// Drops all pieces.
     @Override
     public void close() {
+        room.close();
         for (var entry = entries.poll(); entry != null; entry = entries.poll()) {
             var bytes = entry.bytes();
             if (bytes != null) {

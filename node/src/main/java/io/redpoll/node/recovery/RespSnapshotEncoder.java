@@ -52,7 +52,7 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
 
         Part(PieceQueue pieces) {
             this.pieces = pieces;
-            text.checkGrowth(bytes -> pieces.requireRoom(bytes - text.size()));
+            text.checkGrowth(bytes -> pieces.reserve(bytes - text.size()));
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.redpoll.node.recovery;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.Unpooled;
 import io.redpoll.node.config.KeyspaceConfig;
@@ -43,6 +44,18 @@ class PieceQueueTest {
                 assertEquals((long) count * PIECE_BYTES, queue.size());
                 assertFalse(Files.exists(TemporaryFile.in(directory, "", "rdb")));
             }
+        }
+    }
+
+    @Test
+    void largePieceKeepsItsRoomUntilItIsFilled() {
+        var ceiling = new MemoryCeiling(256 << 20, () -> 150 << 20, () -> 0);
+        try (var queue = new PieceQueue(directory, "", ceiling)) {
+            queue.reserve(40 << 20);
+            assertFalse(ceiling.tryReserve(40 << 20));
+
+            queue.add(Unpooled.directBuffer());
+            assertTrue(ceiling.tryReserve(40 << 20));
         }
     }
 
