@@ -63,8 +63,7 @@ public final class Outbox {
             long size = size(next);
             bytes.addAndGet(-size);
             all.remove(next);
-            var ceiling = MemoryCeiling.PROCESS;
-            if (size < LARGE_BYTES ? !ceiling.isExhausted() : size <= ceiling.availableBytes()) {
+            if (size < LARGE_BYTES ? !MemoryCeiling.PROCESS.isExhausted() : MemoryCeiling.PROCESS.hasRoom(size)) {
                 return next;
             }
             dropped.increment();

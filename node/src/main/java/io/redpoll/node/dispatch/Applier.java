@@ -23,6 +23,7 @@ import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.LoadTooLargeException;
 import io.redpoll.node.store.Removal;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -399,6 +400,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void runHeld(Command command, Handler handler) {
         access.begin(session.db(), Access.BEFORE_ALL);
+        if (MemoryCeiling.PROCESS.isOverbooked()) {
+            handOffLoop();
+        }
         call.memory().awaitRoom(0);
         // Clients may have taken the heap while the command waited for its locks.
         access.requireReplicaHeap((long) CommandMemory.ARGUMENT_BYTES * call.count());

@@ -534,7 +534,10 @@ public final class Dispatcher implements Runner {
         } else if (batchBeganNs - evictionFailedNs < EVICTION_RETRY_NS && command.isRead && !isShort) {
             return;
         }
-        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && needsMemory(command, session)), session);
+        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isShort && needsMemory(command)), session);
+        if (isShort && command.isWrite) {
+            awaitReservations(session);
+        }
         if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
             memory.holdBack();
         }
@@ -574,15 +577,15 @@ public final class Dispatcher implements Runner {
         }
     }
 
-    private boolean needsMemory(Command command, Session session) {
-        return command.mayAddData
-                || (command.mayAllocate && MemoryCeiling.PROCESS.isExhausted())
-                || (command.isWrite && isOverbooked(session));
+    private static boolean needsMemory(Command command) {
+        return command.mayAddData || (command.mayAllocate && MemoryCeiling.PROCESS.isExhausted());
     }
 
-    /// Whether all writes of this session must wait for the commands that have reserved the memory.
-    boolean isOverbooked(Session session) {
-        return isShort(session) && MemoryCeiling.PROCESS.isOverbooked();
+    /// Holds a write back while running commands have reserved the memory. Even a deletion needs some for the journal.
+    void awaitReservations(Session session) {
+        if (isShort(session) && MemoryCeiling.PROCESS.isOverbooked()) {
+            throw Route.MEMORY_IS_SHORT;
+        }
     }
 
     /// Holds the command back while too many keyspace events wait to be compared with patterns.
@@ -613,7 +616,7 @@ public final class Dispatcher implements Runner {
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
         // delete keys. Near the ceiling, which may pass in a moment, only commands that add data wait.
-        boolean grows = isShort(session) ? needsMemory(command, session) : session.caller() != Caller.INTERNAL;
+        boolean grows = isShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
         makeRoom(grows || command.has(Flag.GROWS), session);
         transactions.queue(session, command, call, requests, request);
     }

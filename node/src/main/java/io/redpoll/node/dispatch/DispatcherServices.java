@@ -71,8 +71,10 @@ final class DispatcherServices implements DispatchControl {
     public void runQueued(Session session) {
         var transaction = session.transaction();
         if (transaction != null && transaction.isOpen() && !transaction.isRefused()) {
-            makeRoomForQueued(
-                    session, transaction.grows() || (transaction.hasWrites() && dispatcher.isOverbooked(session)));
+            makeRoomForQueued(session, transaction.grows());
+            if (transaction.hasWrites()) {
+                dispatcher.awaitReservations(session);
+            }
         }
         transactions.run(session);
     }

@@ -42,8 +42,7 @@ final class Execution implements KeyChangeListener {
     /// A transaction or script that adds less data is not stopped half-way because others have filled the process.
     private static final int SMALL_GROUP_BYTES_MAX = 1 << 20;
 
-    /// Nor is one with fewer writes stopped because others have reserved the memory.
-    private static final int SMALL_GROUP_WRITES_MAX = 256;
+    private static final int GROUP_WASTE_BYTES_MAX = 8 << 20;
 
     private final ServingState state;
     private final Keyspace keyspace;
@@ -72,7 +71,7 @@ final class Execution implements KeyChangeListener {
     /// The size of the data at that time.
     private long groupBeganBytes;
 
-    private long groupWrites;
+    private long leastWasteBytes;
 
     Execution(
             DispatchContext shared,
@@ -126,7 +125,7 @@ final class Execution implements KeyChangeListener {
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
     void beginGroup() {
         recorder.beginGroup();
-        groupWrites = 0;
+        leastWasteBytes = Long.MAX_VALUE;
         groupCeilingBytes = keyspace.ceilingBytes();
         groupBeganBytes = keyspace.usedMemory();
     }
@@ -144,13 +143,20 @@ final class Execution implements KeyChangeListener {
         }
         if (call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX) {
             call.memory().requireRoomForData();
-        } else if (call.command().mayAllocate) {
-            var ceiling = MemoryCeiling.PROCESS;
-            if (ceiling.isExhausted() || (++groupWrites > SMALL_GROUP_WRITES_MAX && ceiling.isOverbooked())) {
-                call.memory().require(0);
-            }
+        } else if (call.command().mayAllocate && (MemoryCeiling.PROCESS.isExhausted() || wastesReservedMemory())) {
+            call.memory().require(0);
         }
         run(call, slot, start, length, nowMs);
+    }
+
+    /// Whether the gaps that this transaction or script leaves between the data take what others have reserved.
+    private boolean wastesReservedMemory() {
+        if (!MemoryCeiling.PROCESS.isOverbooked()) {
+            return false;
+        }
+        long wasteBytes = keyspace.reservedMemory() - keyspace.usedMemory();
+        leastWasteBytes = Math.min(leastWasteBytes, wasteBytes);
+        return wasteBytes - leastWasteBytes > GROUP_WASTE_BYTES_MAX;
     }
 
     /// Like [#run(Call, int, long, int, long)], with another handler: the one that retries a blocked command.

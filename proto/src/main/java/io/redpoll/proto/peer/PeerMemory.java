@@ -85,7 +85,7 @@ final class PeerMemory {
 
     private boolean isNativeFull() {
         long bytes = nativeBytes.get();
-        return bytes > NATIVE_BYTES_MIN && (bytes > 2 * bytesMax() || MemoryCeiling.PROCESS.availableBytes() <= 0);
+        return bytes > NATIVE_BYTES_MIN && (bytes > 2 * bytesMax() || !MemoryCeiling.PROCESS.hasRoom(0));
     }
 
     private synchronized @Nullable Usage takeVictim() {

@@ -1,10 +1,9 @@
 package io.redpoll.proto.process;
 
 import java.util.concurrent.TimeUnit;
-/// Room under a [MemoryCeiling] for a write that cannot be refused, such as that of a master. Used by one thread at a
-/// time.
 import java.util.concurrent.locks.LockSupport;
 
+/// Room under a [MemoryCeiling] for a write that cannot be refused. Used by one thread at a time.
 public final class ForcedReservation implements AutoCloseable {
     /// The margin of the ceiling covers less.
     private static final int STEP_BYTES = 4 << 20;
