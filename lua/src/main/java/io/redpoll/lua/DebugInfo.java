@@ -56,20 +56,22 @@ final class DebugInfo {
     static String shortSource(LuaString source, int charactersMax) {
         byte[] bytes = source.bytes();
         String text = LuaNumbers.text(bytes, 0, Math.min(bytes.length, charactersMax));
+        text = text.split("\0", 2)[0]; // as in C
         if (text.startsWith("=")) {
-            return text.substring(1, Math.min(text.length(), charactersMax));
+            return text.substring(1);
         }
         if (text.startsWith("@")) {
             int room = charactersMax - " '...' ".length() - 1;
             String name = text.substring(1);
-            return name.length() > room ? "..." + LuaNumbers.text(bytes, bytes.length - room, bytes.length) : name;
+            int length = text.length() < charactersMax ? text.length() : bytes.length;
+            return name.length() > room ? "..." + LuaNumbers.text(bytes, length - room, length) : name;
         }
         int end = 0;
-        while (end < text.length() && text.charAt(end) != '\n' && text.charAt(end) != '\r' && text.charAt(end) != 0) {
+        while (end < text.length() && text.charAt(end) != '\n' && text.charAt(end) != '\r') {
             end++;
         }
         int room = charactersMax - " [string \"...\"] ".length() - 1;
-        boolean isCut = end < text.length() && text.charAt(end) != 0;
+        boolean isCut = end < text.length();
         int shown = Math.min(end, room);
         return "[string \"" + text.substring(0, shown) + (isCut || shown < end ? "..." : "") + "\"]";
     }

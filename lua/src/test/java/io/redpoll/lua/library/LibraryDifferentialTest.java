@@ -9,6 +9,7 @@ import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Library calls with random arguments have the same results here as on a redis-server, if one is installed.
@@ -24,6 +25,17 @@ final class LibraryDifferentialTest {
             for (long seed = SEED; seed < SEED + PROGRAMS; seed += BATCH) {
                 compare(redis, seed);
             }
+        }
+    }
+
+    @Test
+    @Needs(REAL_SERVER)
+    void nameOfAChunkEndsAtAZeroByte() throws IOException, InterruptedException {
+        var programs = Stream.of("", "=", "@")
+                .map("return loadstring('?', '%sa\\0b')"::formatted)
+                .toList();
+        try (var redis = RedisScripts.start()) {
+            assertEquals(Comparison.onRedis(redis, programs), Comparison.here(programs));
         }
     }
 
