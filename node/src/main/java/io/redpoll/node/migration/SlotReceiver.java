@@ -413,7 +413,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
     /// Waits for room, because a shortage usually ends when the journal is written or memory is defragmented.
     static boolean hasRoomSoon(MemoryCeiling ceiling, long bytes) {
-        return holdsWithin(ROOM_NS_MAX, () -> ceiling.hasRoom(bytes));
+        return holdsWithin(ROOM_NS_MAX, () -> bytes <= ceiling.availableBytes());
     }
 
     private boolean isSafeSoon(long position) {
