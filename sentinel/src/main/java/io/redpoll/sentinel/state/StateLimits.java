@@ -118,8 +118,11 @@ public record StateLimits(long heapBytes) {
 
     /// Why an entry that [adds data][#addsData] must not enter the log; empty if it may.
     public Optional<String> refusal(ControlState state, ControlEntry entry) {
+        // A sentinel that joins has a vote already, so it must fit into a state that clients have filled.
+        var limits = entry.hasJoin() ? new StateLimits(heapBytes + heapBytes / 16) : this;
         return invalidField(entry)
-                .or(() -> excess(state.snapshot(), state.apply(entry).state().snapshot(), entry));
+                .or(() -> limits.excess(
+                        state.snapshot(), state.apply(entry).state().snapshot(), entry));
     }
 
     /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger
