@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -69,6 +70,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private final Semaphore meetings = new Semaphore(MEETINGS_MAX, true);
     private final Semaphore invitations = new Semaphore(INVITATIONS_MAX);
     private final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX, true);
+
+    /// If this node joined two new nodes at once, each would found a cluster with it.
+    private final ReentrantLock joining = new ReentrantLock();
     private final ServingState state;
     private final ControlLink control;
     private final SentinelHosting hosting;
@@ -127,7 +131,17 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 return null;
             }
             control.located(NodeAnnouncement.addressTowards(other));
-            return control.isMember() ? invite(channel, status) : join(channel, status, other.host());
+            if (!control.isMember()) {
+                joining.lockInterruptibly();
+                try {
+                    if (!control.isMember()) {
+                        return join(channel, status, other.host());
+                    }
+                } finally {
+                    joining.unlock();
+                }
+            }
+            return invite(channel, status);
         } catch (StatusRuntimeException | IOException unanswered) {
             return other + " cannot be reached: " + PeerErrors.reason(unanswered);
         } finally {
@@ -349,7 +363,15 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     @Nullable
     String assign(List<SlotRange> slots, boolean remove) throws IOException, InterruptedException, ExecutionException {
         if (!control.isMember() && !control.hasConfiguredSentinels()) {
-            return assignDraft(slots, remove);
+            var refusal = control.awaitSentinelReplacement(); // a draft would end the sentinel
+            if (refusal != null) {
+                return refusal;
+            }
+            synchronized (this) {
+                if (!control.isMember()) {
+                    return assignDraft(slots, remove);
+                }
+            }
         }
         var begun = beginCluster();
         if (!begun.getAccepted()) {
@@ -421,7 +443,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         return reply.getAccepted() ? null : reply.getReason();
     }
 
-    private synchronized @Nullable String assignDraft(List<SlotRange> slots, boolean remove) throws IOException {
+    private @Nullable String assignDraft(List<SlotRange> slots, boolean remove) throws IOException {
         var former = state.slots().shardOfNode(state.slots().self());
         var own = former == null ? new BitSet() : SlotRanges.of(former.getSlotsList());
         for (var range : slots) {

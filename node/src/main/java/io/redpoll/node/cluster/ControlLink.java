@@ -335,12 +335,16 @@ public final class ControlLink implements AutoCloseable {
     }
 
     private void takeJoined(ClusterMap map) {
-        long ownVersion = state.slots().version();
-        if (!isMember() && (isOfAnotherCluster(map) || map.getVersion() <= ownVersion)) {
+        var own = state.slots();
+        if (!isMember() && (isOfAnotherCluster(map) || (map.getVersion() <= own.version() && !needsOwnSentinel(own)))) {
             streams.disconnect();
             use(ClusterMap.getDefaultInstance());
         }
         take(map);
+    }
+
+    private boolean needsOwnSentinel(SlotMap slots) {
+        return slots.map().getNodesCount() > 0 && SentinelHosting.isListed(slots.map(), self);
     }
 
     /// Whether the given map and this node's map both have nodes, but none in common.
@@ -386,7 +390,7 @@ public final class ControlLink implements AutoCloseable {
     public @Nullable String awaitSentinelReplacement() throws InterruptedException {
         var succeeded = new CompletableFuture<@Nullable Void>();
         Consumer<SlotMap> listener = slots -> {
-            if (slots.map().getNodesCount() == 0 || !SentinelHosting.isListed(slots.map(), self)) {
+            if (!needsOwnSentinel(slots)) {
                 succeeded.complete(null);
             }
         };

@@ -5,14 +5,16 @@ import static io.redpoll.sentinel.Deployment.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.RespClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// The sentinel that the first node of a cluster runs.
 @Tag("slow")
-class ForgottenSentinelTest {
+class FirstSentinelTest {
     @Test
     void onlySentinelIsReplacedAfterARestartOfItsNode(@TempDir Path directory) throws Exception {
         try (var all = new Deployment(directory)) {
@@ -35,6 +37,23 @@ class ForgottenSentinelTest {
             await(owner, "SET k v", "+OK");
             var formerLog = directory.resolve("node-" + host).resolve("sentinel");
             Await.until("the sentinel is replaced", () -> !Files.exists(formerLog));
+        }
+    }
+
+    @Test
+    void concurrentMeetingsOfOneNodeMakeOneCluster(@TempDir Path directory) throws Exception {
+        try (var all = new Deployment(directory)) {
+            int first = all.node(" --cluster-enabled yes");
+            int second = all.node(" --cluster-enabled yes");
+            int third = all.node(" --cluster-enabled yes");
+            try (var one = new RespClient(first);
+                    var other = new RespClient(first)) {
+                one.send("CLUSTER MEET 127.0.0.1 " + second);
+                other.send("CLUSTER MEET 127.0.0.1 " + third);
+
+                await(second, "CLUSTER INFO", "cluster_known_nodes:3");
+                await(third, "CLUSTER INFO", "cluster_known_nodes:3");
+            }
         }
     }
 }
