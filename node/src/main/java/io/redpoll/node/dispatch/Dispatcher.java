@@ -540,6 +540,7 @@ public final class Dispatcher implements Runner {
         }
         if (isShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
             memory.holdBack();
+            awaitReservations(session);
         }
     }
 

@@ -187,6 +187,7 @@ public final class RespReplicas implements AutoCloseable {
         var current = stream;
         if (current == null
                 || current.isUnused()
+                || MemoryCeiling.PROCESS.isOverbooked()
                 || !MemoryCeiling.PROCESS.hasRoom(2L * publication.getPayload().size())) {
             return;
         }
