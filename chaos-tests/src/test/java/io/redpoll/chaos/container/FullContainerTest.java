@@ -91,6 +91,38 @@ class FullContainerTest {
         }
     }
 
+    /// The first deletion makes seven of eight chunks one byte shorter, which moves them to a smaller size class. Their
+    /// gaps take the room that XADD has reserved for its record.
+    @Test
+    void isNotKilledIfGapsTakeReservedMemory() throws IOException {
+        var fill = "local v = ('v'):rep(244) for k = ARGV[1] + 1, ARGV[1] + 50 do for i = 0, 127 do"
+                + " redis.call('XADD', 's', k .. '-*', 'f', (i < 127 or k % 8 == 0) and v or v:sub(19)) end"
+                + " redis.call('XCLAIM', 's', 'g', 'c', 0, k .. '-127', 'FORCE', 'JUSTID') end return 1";
+        int chunks = 9_350;
+        try (var node = start(1024, "--stream-node-max-entries", "128", "--stream-node-max-bytes", "64kb");
+                var writer = node.awaitServer("secret").client("secret")) {
+            writer.ask("XGROUP CREATE s g " + chunks + "-127 MKSTREAM");
+            for (int i = 0; i < chunks; i += 50) {
+                assertEquals(":1", writer.ask("EVAL \"" + fill + "\" 0 " + i));
+            }
+            writer.ask("CONFIG SET appendonly yes");
+            Await.info(writer, "persistence", "aof_rewrites:1");
+            Await.info(writer, "persistence", "aof_rewrite_in_progress:0");
+
+            writer.send("XADD s ACKED MAXLEN 0 * f " + "x".repeat(90 << 20));
+
+            Await.met(Duration.ofMinutes(1), () -> {
+                node.assertRuns();
+                try (var client = node.client("secret")) {
+                    var length = client.ask("XLEN s");
+                    return length.equals(":" + (chunks + 1)) ? null : length;
+                } catch (IOException closedForMemory) {
+                    return closedForMemory.toString();
+                }
+            });
+        }
+    }
+
     private static Container start(int limitMib, String... command) {
         return Container.start(List.of("--memory", limitMib + "m", "--env", "REDIS_PASSWORD=secret"), command);
     }

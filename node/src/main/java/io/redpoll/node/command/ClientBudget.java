@@ -3,6 +3,7 @@ package io.redpoll.node.command;
 import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.proto.bytes.SwappedBuffer;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MeasuredHeap;
@@ -225,7 +226,7 @@ public final class ClientBudget {
     ///
     /// @param bytes the new size of the reply
     public boolean takesReply(Session session, long bytes) {
-        long buffers = PlatformDependent.usedDirectMemory() + bytes;
+        long buffers = bufferBytes() + bytes;
 
         long configured = session.isNoEvict() ? 0 : limits.clientMemoryMax();
         boolean isConfigured = configured > 0 && buffers > configured;
@@ -244,8 +245,7 @@ public final class ClientBudget {
 
     /// Whether a command may allocate this much off-heap memory, on top of what is in use, within the buffer limit.
     boolean hasRoom(long bytes) {
-        return PlatformDependent.usedDirectMemory() + bytes <= limits.clientBuffersMax()
-                && bytes <= MemoryCeiling.PROCESS.unreservedBytes();
+        return bufferBytes() + bytes <= limits.clientBuffersMax() && bytes <= MemoryCeiling.PROCESS.unreservedBytes();
     }
 
     /// The limit for the clients' buffers, which is lower if the process is short of memory. Connections that hold
@@ -266,6 +266,11 @@ public final class ClientBudget {
         if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES) && counted(session) > 8 * SESSION_BYTES) {
             close(session);
         }
+    }
+
+    /// The buffers of the whole process.
+    private static long bufferBytes() {
+        return PlatformDependent.usedDirectMemory() + SwappedBuffer.usedBytes();
     }
 
     private long ofAll() {
@@ -360,8 +365,7 @@ public final class ClientBudget {
         boolean isExhausted = MemoryCeiling.PROCESS.isExhausted();
         // The data may have taken three quarters of the memory for buffers.
         long bytesMax = limits.clientBuffersMax() / (isExhausted ? 4 : 1);
-        if (PlatformDependent.usedDirectMemory() > bytesMax
-                || (isExhausted && holders.size() > HOLDERS_IN_MARGIN_MAX)) {
+        if (bufferBytes() > bytesMax || (isExhausted && holders.size() > HOLDERS_IN_MARGIN_MAX)) {
             holders.forEach(this::close);
         }
     }

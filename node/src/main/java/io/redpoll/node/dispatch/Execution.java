@@ -42,8 +42,6 @@ final class Execution implements KeyChangeListener {
     /// A transaction or script that adds less data is not stopped half-way because others have filled the process.
     private static final int SMALL_GROUP_BYTES_MAX = 1 << 20;
 
-    private static final int GROUP_WASTE_BYTES_MAX = 8 << 20;
-
     private final ServingState state;
     private final Keyspace keyspace;
     private final Access access;
@@ -70,8 +68,6 @@ final class Execution implements KeyChangeListener {
 
     /// The size of the data at that time.
     private long groupBeganBytes;
-
-    private long leastWasteBytes;
 
     Execution(
             DispatchContext shared,
@@ -125,7 +121,6 @@ final class Execution implements KeyChangeListener {
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
     void beginGroup() {
         recorder.beginGroup();
-        leastWasteBytes = Long.MAX_VALUE;
         groupCeilingBytes = keyspace.ceilingBytes();
         groupBeganBytes = keyspace.usedMemory();
     }
@@ -143,20 +138,10 @@ final class Execution implements KeyChangeListener {
         }
         if (call.command().mayAddData && keyspace.usedMemory() - groupBeganBytes > SMALL_GROUP_BYTES_MAX) {
             call.memory().requireRoomForData();
-        } else if (call.command().mayAllocate && (MemoryCeiling.PROCESS.isExhausted() || wastesReservedMemory())) {
+        } else if (call.command().mayAllocate && MemoryCeiling.PROCESS.isExhausted()) {
             call.memory().require(0);
         }
         run(call, slot, start, length, nowMs);
-    }
-
-    /// Whether the gaps that this transaction or script leaves between the data take what others have reserved.
-    private boolean wastesReservedMemory() {
-        if (!MemoryCeiling.PROCESS.isOverbooked()) {
-            return false;
-        }
-        long wasteBytes = keyspace.reservedMemory() - keyspace.usedMemory();
-        leastWasteBytes = Math.min(leastWasteBytes, wasteBytes);
-        return wasteBytes - leastWasteBytes > GROUP_WASTE_BYTES_MAX;
     }
 
     /// Like [#run(Call, int, long, int, long)], with another handler: the one that retries a blocked command.

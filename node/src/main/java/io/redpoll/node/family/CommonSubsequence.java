@@ -1,5 +1,6 @@
 package io.redpoll.node.family;
 
+import io.redpoll.node.memory.SwappablePages;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.lang.foreign.Arena;
@@ -71,7 +72,7 @@ final class CommonSubsequence {
     }
 
     private long allocate(long bytes) {
-        return arena.allocate(Math.max(8, bytes), 8).address();
+        return SwappablePages.allocate(Math.max(8, bytes), arena);
     }
 
     /// Returns only the length, and needs memory for a single row.

@@ -11,6 +11,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.memory.SwappablePages;
 import io.redpoll.node.store.Type;
 import io.redpoll.node.store.WrongTypeException;
 import io.redpoll.proto.bytes.Memory;
@@ -156,7 +157,7 @@ public final class CompareCommands implements Family {
                 replyRanges(call.reply(), common, least, withLengths);
             } else {
                 int bytes = common.lengthWithRows();
-                long text = arena.allocate(Math.max(1, bytes)).address();
+                long text = SwappablePages.allocate(Math.max(1, bytes), arena);
                 long from = one.address();
                 var end = new long[] {text + bytes};
                 common.trace((i, j) -> Memory.putByte(--end[0], Memory.getByte(from + i)));

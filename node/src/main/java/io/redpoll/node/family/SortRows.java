@@ -1,5 +1,6 @@
 package io.redpoll.node.family;
 
+import io.redpoll.node.memory.SwappablePages;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.lang.foreign.Arena;
@@ -112,7 +113,7 @@ final class SortRows implements AutoCloseable {
         if (takenBytes >= CHUNK_BYTES_MAX) {
             check.require(bytes, takenBytes);
         }
-        return arena.allocate(bytes, Long.BYTES).address();
+        return SwappablePages.allocate(bytes, arena);
     }
 
     private long copy(Slice bytes) {

@@ -1,6 +1,8 @@
 package io.redpoll.node.journal;
 
 import io.redpoll.node.memory.OutOfMemoryExit;
+import io.redpoll.node.memory.SwappablePages;
+import io.redpoll.proto.bytes.ResidentPages;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
@@ -8,7 +10,7 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Zeroed memory for chunks from the C library: freed explicitly, without an arena. Thread-safe.
+/// Zeroed memory for chunks: freed explicitly, without an arena. Thread-safe.
 final class ChunkMemory {
     private static final MethodHandle CALLOC = Linker.nativeLinker()
             .downcallHandle(
@@ -24,7 +26,9 @@ final class ChunkMemory {
     /// Allocates zeroed memory. Ends the process if that fails, because other threads are waiting for the new chunk.
     long allocate(long bytes) {
         try {
-            long address = ((MemorySegment) CALLOC.invokeExact(1L, bytes)).address();
+            long address = ResidentPages.needsCheck(bytes)
+                    ? SwappablePages.map(bytes)
+                    : ((MemorySegment) CALLOC.invokeExact(1L, bytes)).address();
             if (address == 0) {
                 OutOfMemoryExit.endProcess(bytes);
             }
@@ -37,9 +41,20 @@ final class ChunkMemory {
         }
     }
 
+    /// Called before the record that fills a whole chunk is written. Slow, so the caller holds no lock.
+    static void populate(long address, long bytes) {
+        if (ResidentPages.needsCheck(bytes)) {
+            SwappablePages.populate(address, bytes);
+        }
+    }
+
     void free(long address, long bytes) {
         try {
-            FREE.invokeExact(MemorySegment.ofAddress(address));
+            if (ResidentPages.needsCheck(bytes)) {
+                SwappablePages.unmap(address, bytes);
+            } else {
+                FREE.invokeExact(MemorySegment.ofAddress(address));
+            }
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable impossible) {

@@ -195,6 +195,14 @@ public final class Journal implements AutoCloseable {
     /// Called by the one thread whose reservation exceeded the chunk: adds a new chunk, whose first `size` bytes belong
     /// to the caller.
     Chunk seal(Chunk full, long limit, int size) {
+        var next = addChunk(full, limit, size);
+        if (size > chunkBytes) {
+            ChunkMemory.populate(next.address, size);
+        }
+        return next;
+    }
+
+    private Chunk addChunk(Chunk full, long limit, int size) {
         lock.lock();
         try {
             var spare = size <= chunkBytes ? spares.poll() : null;

@@ -1,5 +1,6 @@
 package io.redpoll.node.memory;
 
+import io.redpoll.proto.bytes.ResidentPages;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -37,7 +38,7 @@ final class LargePieces {
         long bytes = pieceBytes(sizeClass);
         boolean needsSwap = Swap.PROCESS.isNeeded(bytes);
         long address = takeAddress(sizeClass);
-        if (needsSwap) {
+        if (needsSwap || (ResidentPages.needsCheck(bytes) && !ResidentPages.tryPopulate(address, bytes))) {
             Swap.PROCESS.add(address, bytes);
         }
         return address;

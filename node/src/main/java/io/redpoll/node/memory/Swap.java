@@ -1,5 +1,6 @@
 package io.redpoll.node.memory;
 
+import io.redpoll.proto.bytes.SwappedBuffer;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -24,14 +25,13 @@ import org.jspecify.annotations.Nullable;
 /// could delete a key. The kernel writes the pages of a mapped file to the disk instead of killing the process, so the
 /// node starts. It is then above `maxmemory`, and evicts keys or refuses writes.
 ///
-/// Outside of a load, other limits refuse a write long before. Swap is then the last resort if one of them is wrong.
+/// Outside of a load, other limits refuse a write long before. Swap is then the last resort if one of them is wrong,
+/// or if others have taken the room that a command had reserved. So it also takes [large buffers][SwappedBuffer] and
+/// [the journal's large records][SwappablePages].
 public final class Swap {
     private static final Logger LOG = Logger.getLogger(Swap.class.getName());
 
     public static final Swap PROCESS = new Swap();
-
-    /// The process swaps if it would come this close to its limit.
-    private static final long MARGIN_BYTES = 12 << 20;
 
     /// What is left on the disk for the append-only file.
     private static final long DISK_BYTES_MIN = 64 << 20;
@@ -64,6 +64,7 @@ public final class Swap {
     private final Set<Long> lazyAddresses = ConcurrentHashMap.newKeySet();
 
     private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfBuffer = new AtomicBoolean();
     private volatile @Nullable Settings settings;
     private volatile @Nullable Location location;
     private volatile boolean isLoading;
@@ -78,6 +79,7 @@ public final class Swap {
     /// Without this call, or without a memory limit, nothing is swapped.
     public void enable(Settings next) {
         settings = MemoryCeiling.LIMIT_BYTES > 0 ? next : null;
+        SwappedBuffer.enable(this::buffer);
     }
 
     /// A load begins to swap earlier, which leaves room for the clients that come afterwards.
@@ -95,7 +97,7 @@ public final class Swap {
 
     /// The memory that the files need besides the process: the kernel's objects, and the pages that are being written.
     public long overheadBytes() {
-        return fileCount() == 0 ? 0 : kernelBytes() + MARGIN_BYTES;
+        return fileCount() == 0 ? 0 : kernelBytes() + MemoryCeiling.LAST_BYTES;
     }
 
     /// Whether a load is running, and files can hold this many more bytes. Slow.
@@ -106,7 +108,11 @@ public final class Swap {
 
     /// Maps a buffer for a running load until the arena is closed; null if there is no room, or no such load.
     public @Nullable MemorySegment loadBuffer(long bytes, Arena arena) {
-        long address = isLoading ? map(0, bytes) : SwapFile.FAILED;
+        return isLoading ? buffer(bytes, arena) : null;
+    }
+
+    private @Nullable MemorySegment buffer(long bytes, Arena arena) {
+        long address = mapTemporary(0, bytes);
         return address == SwapFile.FAILED
                 ? null
                 : MemorySegment.ofAddress(address).reinterpret(bytes, arena, _ -> SwapFile.unmap(address, bytes));
@@ -119,7 +125,7 @@ public final class Swap {
         if (now == null) {
             return false;
         }
-        if (MemoryCeiling.isAboveLimitWith(bytes + MARGIN_BYTES)) {
+        if (MemoryCeiling.isAtLimitWith(bytes)) {
             return true;
         }
         if (!isLoading) {
@@ -152,6 +158,15 @@ public final class Swap {
                             + " which is slow: delete keys, or raise the limit",
                     Long.toString(MemoryCeiling.LIMIT_BYTES >> 20));
         }
+    }
+
+    /// Like [SwapFile#map], if the disk has room. The caller unmaps the file, which does not count as data.
+    long mapTemporary(long address, long bytes) {
+        long mapped = map(address, bytes);
+        if (mapped != SwapFile.FAILED && !hasWarnedOfBuffer.getAndSet(true)) {
+            LOG.warning("A large buffer does not fit into the memory limit. It is kept in a temporary file");
+        }
+        return mapped;
     }
 
     /// Replaces the unused pages of a [LazyPages] by a file, if a load has no room for them. Outside of a load, they

@@ -3,6 +3,7 @@ package io.redpoll.node.rdb;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.memory.Swap;
+import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.Numbers;
 import io.redpoll.proto.bytes.Slice;
 import java.lang.foreign.Arena;
@@ -32,7 +33,8 @@ public final class RdbString implements AutoCloseable {
         var memory = decoded;
         if (memory == null || memory.capacity() < length) {
             close(); // first, so that the old and the new memory are never in use together
-            memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(Math.max(length, Numbers.LONG_LENGTH_MAX));
+            memory = GrowingBuffers.allocate(
+                    UnpooledByteBufAllocator.DEFAULT, Math.max(length, Numbers.LONG_LENGTH_MAX));
             decoded = memory;
         }
         return view.point(memory.memoryAddress(), length);

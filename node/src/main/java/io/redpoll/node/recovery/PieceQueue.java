@@ -3,6 +3,7 @@ package io.redpoll.node.recovery;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.file.PrivateFiles;
 import io.redpoll.proto.process.MemoryCeiling;
@@ -139,7 +140,7 @@ final class PieceQueue implements AutoCloseable {
 
     private ByteBuf read(int length) {
         reserve(length);
-        var piece = UnpooledByteBufAllocator.DEFAULT.directBuffer(length);
+        var piece = GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, length);
         try (room) {
             while (piece.isWritable()) {
                 if (piece.writeBytes(file(), readPosition + piece.writerIndex(), piece.writableBytes()) < 0) {

@@ -76,7 +76,9 @@ final class ReassemblyBuffer implements AutoCloseable {
             Memory.move(address() + bytes, address(), left);
             buffer.writerIndex(left);
             if (left <= KEPT_BYTES && buffer.capacity() > 4 * KEPT_BYTES) {
-                buffer.capacity(KEPT_BYTES);
+                var large = buffer;
+                buffer = allocate().writeBytes(large);
+                large.release();
             }
         }
     }

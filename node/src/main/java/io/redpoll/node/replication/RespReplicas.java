@@ -187,7 +187,6 @@ public final class RespReplicas implements AutoCloseable {
         var current = stream;
         if (current == null
                 || current.isUnused()
-                || MemoryCeiling.PROCESS.isOverbooked()
                 || !MemoryCeiling.PROCESS.hasRoom(2L * publication.getPayload().size())) {
             return;
         }

@@ -43,7 +43,7 @@ final class RequestBuffer {
         if (kept == null || !kept.isReadable()) {
             release();
         } else if (isBorrowed || kept.readerIndex() > kept.capacity() / 2 || kept.readerIndex() > USED_BYTES_MAX) {
-            var rest = allocator.directBuffer(Math.max(256, kept.readableBytes()));
+            var rest = GrowingBuffers.allocate(allocator, Math.max(256, kept.readableBytes()));
             rest.writeBytes(kept);
             release();
             buffer = rest;

@@ -163,7 +163,7 @@ public final class LoadLimit {
         }
     }
 
-    /// Like [#require(long)], for memory that is not data, and so cannot be swapped.
+    /// Like [#require(long)], for buffers, of which only the large ones can be swapped.
     void requireUnswapped(long bytes) {
         require(bytes);
         if (isLoading && MemoryCeiling.isAboveLimitWith(bytes)) {

@@ -66,6 +66,13 @@ public final class NodeProcess implements AutoCloseable {
 
     /// The command of `bin/launch` for a node, with assertions.
     static List<String> launchCommand() {
+        var command = new ArrayList<>(javaCommand(Main.class));
+        command.addAll(List.of("--bind", "127.0.0.1"));
+        return command;
+    }
+
+    /// Like [#launchCommand()], for any main class.
+    static List<String> javaCommand(Class<?> main) {
         return List.of(
                 ProcessHandle.current().info().command().orElseThrow(),
                 "@../bin/jvm.options",
@@ -73,9 +80,7 @@ public final class NodeProcess implements AutoCloseable {
                 "-ea",
                 "-cp",
                 System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "--bind",
-                "127.0.0.1");
+                main.getName());
     }
 
     /// Starts a node as `bin/launch` does in a container with this memory limit. Nothing kills the node at the limit,

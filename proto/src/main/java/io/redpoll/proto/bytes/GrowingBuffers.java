@@ -7,7 +7,8 @@ import io.redpoll.proto.process.MemoryCeiling;
 /// Direct buffers that grow while they are filled.
 ///
 /// The [MemoryCeiling] sees only resident pages, and owners ask it only when their buffer grows. So under a memory
-/// limit, a large buffer grows in small steps, and all of it is resident from the start.
+/// limit, a large buffer grows in small steps, and all of it is resident from the start. If the process has no
+/// room for a step, the buffer moves to a file.
 public final class GrowingBuffers {
     /// From this size on, the C library enlarges a buffer by moving its pages instead of its bytes
     /// (`MALLOC_MMAP_THRESHOLD_` in `bin/launch`).
@@ -18,8 +19,6 @@ public final class GrowingBuffers {
     /// The most capacity that a buffer gets beyond what is needed.
     private static final long SPARE_BYTES_MAX =
             IS_LIMITED ? Math.clamp(MemoryCeiling.LIMIT_BYTES / 256, LARGE_BYTES, 4 << 20) : Integer.MAX_VALUE;
-
-    private static final int PAGE_BYTES = 4096;
 
     private GrowingBuffers() {}
 
@@ -60,19 +59,32 @@ public final class GrowingBuffers {
             int before = buffer.capacity();
             return populate(buffer.capacity(capacity), before);
         }
-        var larger = allocate(buffer.alloc(), capacity).writeBytes(buffer);
-        buffer.release();
-        return larger;
+        return move(buffer, allocate(buffer.alloc(), capacity));
     }
 
-    /// Makes the unused pages of a large buffer resident, from an index on.
+    private static ByteBuf move(ByteBuf from, ByteBuf to) {
+        to.writeBytes(from);
+        from.release();
+        return to;
+    }
+
+    /// Makes the unused pages of a large buffer resident, from an index on, or replaces the buffer.
     private static ByteBuf populate(ByteBuf buffer, int from) {
         if (!IS_LIMITED || buffer.capacity() < LARGE_BYTES) {
             return buffer;
         }
-        for (long at = from; at < buffer.capacity(); at += PAGE_BYTES) {
-            buffer.setByte((int) at, 0);
+        long address = buffer.memoryAddress() + from;
+        long bytes = (long) buffer.capacity() - from;
+        if (ResidentPages.needsCheck(buffer.capacity())) {
+            if (buffer instanceof SwappedBuffer || ResidentPages.tryPopulate(address, bytes)) {
+                return buffer;
+            }
+            var file = SwappedBuffer.tryAllocate(buffer.capacity());
+            if (file != null) {
+                return move(buffer, file);
+            }
         }
+        ResidentPages.populate(address, bytes);
         return buffer;
     }
 }

@@ -31,6 +31,9 @@ public final class MemoryCeiling {
     /// shrinks below 256 MiB, because the JVM alone nearly fills 128 MiB.
     private static final long MARGIN_BYTES = 32L << 20;
 
+    /// The part of the margin that neither data nor large buffers may take. They are swapped instead.
+    public static final long LAST_BYTES = 12 << 20;
+
     /// Above the ceiling, the process is trimmed each time that it has grown by this much.
     private static final long TRIM_STEP_BYTES = 2 << 20;
 
@@ -97,6 +100,11 @@ public final class MemoryCeiling {
     /// Whether this much more memory would take the process above [#LIMIT_BYTES].
     public static boolean isAboveLimitWith(long moreBytes) {
         return LIMIT_BYTES > 0 && !PROCESS.hasRoom(moreBytes - (LIMIT_BYTES - PROCESS.bytes));
+    }
+
+    /// Whether this much more memory would take the process within [#LAST_BYTES] of [#LIMIT_BYTES].
+    public static boolean isAtLimitWith(long moreBytes) {
+        return isAboveLimitWith(moreBytes + LAST_BYTES);
     }
 
     /// By how much the process would be above its ceiling if all of the heap were resident; 0 if it would not.
