@@ -336,15 +336,16 @@ public final class ControlLink implements AutoCloseable {
 
     private void takeJoined(ClusterMap map) {
         var own = state.slots();
-        if (!isMember() && (isOfAnotherCluster(map) || (map.getVersion() <= own.version() && !needsOwnSentinel(own)))) {
+        if (!isMember() && (isOfAnotherCluster(map) || (map.getVersion() <= own.version() && !needsOwnSentinel(own.map())))) {
             streams.disconnect();
             use(ClusterMap.getDefaultInstance());
         }
         take(map);
     }
 
-    private boolean needsOwnSentinel(SlotMap slots) {
-        return slots.map().getNodesCount() > 0 && SentinelHosting.isListed(slots.map(), self);
+    /// Whether the cluster of this map depends on the sentinel inside this node.
+    boolean needsOwnSentinel(ClusterMap map) {
+        return map.getNodesCount() > 0 && SentinelHosting.isListed(map, self);
     }
 
     /// Whether the given map and this node's map both have nodes, but none in common.
@@ -390,7 +391,7 @@ public final class ControlLink implements AutoCloseable {
     public @Nullable String awaitSentinelReplacement() throws InterruptedException {
         var succeeded = new CompletableFuture<@Nullable Void>();
         Consumer<SlotMap> listener = slots -> {
-            if (!needsOwnSentinel(slots)) {
+            if (!needsOwnSentinel(slots.map())) {
                 succeeded.complete(null);
             }
         };

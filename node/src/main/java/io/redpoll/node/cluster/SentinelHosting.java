@@ -139,7 +139,7 @@ public final class SentinelHosting implements AutoCloseable {
     ///
     /// @param map of the cluster that this node has left or is joining; the log stays if that still needs it
     void deleteFormerState(ClusterMap map) throws IOException {
-        boolean isNeeded = map.getVersion() == 0 || (map.getNodesCount() > 0 && isListed(map, control.self()));
+        boolean isNeeded = map.getVersion() == 0 || control.needsOwnSentinel(map);
         if (!isNeeded && !control.isMember() && starting == null) {
             deleteUnlessRunning();
         }
@@ -346,6 +346,9 @@ public final class SentinelHosting implements AutoCloseable {
         }
         closeSentinel();
         control.forgetEmbedded();
+        if (!isClosed) {
+            executor.execute(() -> isJoining = false); // a start does nothing while the former sentinel runs
+        }
         try {
             delete(directory);
             LOG.log(Level.INFO, "This node has stopped its sentinel, because other sentinels have replaced it");
@@ -359,9 +362,6 @@ public final class SentinelHosting implements AutoCloseable {
         var running = sentinel;
         if (running != null && running.wasRemoved()) {
             end();
-            if (sentinel == null) {
-                executor.execute(() -> isJoining = false);
-            }
         }
     }
 
