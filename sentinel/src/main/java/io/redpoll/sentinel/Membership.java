@@ -51,12 +51,13 @@ final class Membership implements StateListener, AutoCloseable {
     private volatile GroupSearch search;
     private volatile boolean isClosed;
 
-    /// Whether the group has accepted this sentinel since it started.
-    private volatile boolean hasJoined;
+    /// Whether this sentinel has been a Raft member since it started, even if the map has never listed it.
+    private volatile boolean wasAccepted;
 
     // These are used by the thread that calls start(), and after that only by the thread of this object.
     private boolean isStarted;
     private boolean isNew;
+    private boolean hasJoined;
     private boolean hasGreeted;
     private String lastWarning = "";
     private List<String> checkedHosts = List.of();
@@ -213,6 +214,9 @@ final class Membership implements StateListener, AutoCloseable {
         if (!isDiscovering() && group.isUnknownToLeader()) {
             enterGroup();
         }
+        if (!group.isUnknownToLeader()) {
+            wasAccepted = true;
+        }
         if (!group.state().sentinels().contains(self.get())) {
             if (!isNew && !isDiscovering() && isReplaced()) {
                 throw new IOException("the group has removed this sentinel while it was down");
@@ -221,7 +225,11 @@ final class Membership implements StateListener, AutoCloseable {
             if (group.isChangingMembers()) {
                 throw new IOException("the group is still changing its members");
             }
-            group.propose(ControlEntry.newBuilder().setJoin(self.get()));
+            var outcome = group.propose(ControlEntry.newBuilder().setJoin(self.get()));
+            if (!outcome.getAccepted() && self.get().getInNode()) {
+                locateSoon(); // the leader may know only a former address
+                throw new IOException(outcome.getReason());
+            }
         }
         if (hasGreeted) {
             return;
@@ -231,6 +239,7 @@ final class Membership implements StateListener, AutoCloseable {
         }
         if (!hasJoined) {
             hasJoined = true;
+            wasAccepted = true;
             events.note("Joined the group of " + group.members().size() + " sentinels");
         }
         onJoined.joined(group);
@@ -376,7 +385,7 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Whether the group has accepted this sentinel since it started, and has removed it again.
     boolean wasRemoved() {
-        return hasJoined && group.isRemoved();
+        return wasAccepted && group.isRemoved();
     }
 
     /// Closes the group first, because an interrupt must not hit Ratis while it starts.

@@ -12,6 +12,7 @@ import java.io.InterruptedIOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -37,6 +38,7 @@ final class EntryAdmission {
 
     private final RaftServer server;
     private final Supplier<ControlState> state;
+    private final UnaryOperator<Peer> withPresentAddress;
     private final EntryRate changes = new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM);
 
     /// Separate, so that the commands of clients cannot delay failovers and leases.
@@ -59,9 +61,10 @@ final class EntryAdmission {
         RaftClientReply run() throws IOException;
     }
 
-    EntryAdmission(RaftServer server, Supplier<ControlState> state) {
+    EntryAdmission(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withPresentAddress) {
         this.server = server;
         this.state = state;
+        this.withPresentAddress = withPresentAddress;
     }
 
     /// Commits the entry of a request if it is admitted.
@@ -147,16 +150,14 @@ final class EntryAdmission {
                 : reply(request, ControlOutcome.newBuilder().setReason(reason.get()));
     }
 
-    /// Whether all members are other sentinels. A node would never replace a removed sentinel that the map lists again.
-    /// Its own address proves nothing, because the log may have a former one.
+    /// Whether no member has the sentinel's address. A node would never replace a removed sentinel that the
+    /// map lists again. A member that has moved retries until the leader knows its new address.
     private boolean isRemoved(SentinelEntry joining) throws IOException {
-        var others = state.get().sentinels().stream()
-                .filter(listed -> !listed.getId().equals(joining.getId()))
-                .map(listed -> new Member(listed.getHost(), listed.getPort()))
-                .filter(member -> !member.equals(new Member(joining.getHost(), joining.getPort())))
-                .toList();
+        var address = new Member(joining.getHost(), joining.getPort());
         return server.getDivision(RaftInstance.GROUP).getRaftConf().getCurrentPeers().stream()
-                .allMatch(peer -> others.contains(Peer.of(peer).member()));
+                .map(Peer::of)
+                .map(withPresentAddress)
+                .noneMatch(peer -> peer.member().equals(address));
     }
 
     /// Looks like a refusal by the state machine, which every version understands.

@@ -89,7 +89,7 @@ final class RaftInstance implements AutoCloseable {
         var division = server.getDivision(GROUP);
         info = division.getInfo();
         machine.started(division.getRaftLog().getNextIndex());
-        var own = new RaftService(server, machine::state);
+        var own = new RaftService(server, machine::state, transport::present);
         transport.deliverOwnTo(own);
         service = peerServer.offer(own);
         started.complete(null);

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReplicationLevel;
@@ -60,9 +61,9 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     private long nextElectionNs = System.nanoTime();
     private long nextTransferNs = nextElectionNs;
 
-    RaftService(RaftServer server, Supplier<ControlState> state) {
+    RaftService(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withPresentAddress) {
         this.server = server;
-        this.admission = new EntryAdmission(server, state);
+        this.admission = new EntryAdmission(server, state, withPresentAddress);
         this.follower = new FollowerAdmission(server, state, memberLists, StateLimits.PROCESS);
     }
 

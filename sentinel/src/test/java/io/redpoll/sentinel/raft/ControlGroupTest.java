@@ -327,6 +327,8 @@ class ControlGroupTest {
             Await.until("it leads", group::leads);
             var entry = SentinelEntry.newBuilder().setInNode(true).setHost(SELF.host());
 
+            group.propose(ControlEntry.newBuilder()
+                    .setJoin(entry.setId("removed while the member joins").setPort(2)));
             group.propose(
                     ControlEntry.newBuilder().setJoin(entry.setId("member").setPort(SELF.port())));
             group.propose(
@@ -335,6 +337,11 @@ class ControlGroupTest {
             assertEquals(
                     List.of("member"),
                     group.state().sentinels().stream().map(SentinelEntry::getId).toList());
+
+            group.announce(new Member(SELF.host(), 3));
+            group.propose(
+                    ControlEntry.newBuilder().setJoin(entry.setId("member").setPort(3)));
+            assertEquals(List.of(entry.build()), group.state().sentinels(), "a member may change its address");
         }
     }
 

@@ -185,7 +185,7 @@ class ForgedMessagesTest {
 
     @Test
     void ownElectionsAreLimited() throws IOException {
-        var service = new RaftService(member.group.division().getRaftServer(), ControlState::empty);
+        var service = new RaftService(member.group.division().getRaftServer(), ControlState::empty, peer -> peer);
 
         assertRefused("too many elections", () -> {
             for (long term = 1; term < StateLimits.PROCESS.heapBytes() >> 10; term++) {
