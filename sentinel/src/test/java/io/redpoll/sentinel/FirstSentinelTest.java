@@ -3,6 +3,7 @@ package io.redpoll.sentinel;
 import static io.redpoll.sentinel.Deployment.ask;
 import static io.redpoll.sentinel.Deployment.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
@@ -37,6 +38,25 @@ class FirstSentinelTest {
             await(owner, "SET k v", "+OK");
             var formerLog = directory.resolve("node-" + host).resolve("sentinel");
             Await.until("the sentinel is replaced", () -> !Files.exists(formerLog));
+        }
+    }
+
+    @Test
+    void newClusterDoesNotUseTheRaftLogOfAFormerOne(@TempDir Path directory) throws Exception {
+        try (var all = new Deployment(directory)) {
+            int retired = all.node(" --cluster-enabled yes");
+            int host = all.node(" --cluster-enabled yes");
+            assertEquals("+OK", ask(retired, "CLUSTER MEET 127.0.0.1 " + host));
+            all.stopNode(retired);
+            all.stopNode(host);
+            // Like a forgotten node that was stopped too early, it now has a Raft log but no cluster.
+            Files.delete(directory.resolve("node-" + host).resolve("cluster.map"));
+            all.startNode(host);
+            int added = all.node(" --cluster-enabled yes");
+
+            assertEquals("+OK", ask(added, "CLUSTER MEET 127.0.0.1 " + host));
+
+            assertFalse(ask(added, "CLUSTER NODES").contains(":" + retired + "@"));
         }
     }
 

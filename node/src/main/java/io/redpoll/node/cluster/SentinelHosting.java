@@ -213,7 +213,20 @@ public final class SentinelHosting implements AutoCloseable {
     /// sentinel takes a few seconds to stop. This method waits for that, because it cannot serve a new cluster.
     synchronized void startFirstIfNeeded() throws IOException, InterruptedException {
         if (!control.knowsSentinels()) {
+            setFormerLogAside();
             start(List.of());
+        }
+    }
+
+    /// A log that was not resumed belongs to a cluster that this node has left, and would revive that group.
+    private void setFormerLogAside() throws IOException {
+        if (sentinel == null && Files.isDirectory(directory)) {
+            var aside = directory.resolveSibling("sentinel.former");
+            if (Files.exists(aside)) {
+                delete(aside);
+            }
+            Files.move(directory, aside);
+            LOG.log(Level.INFO, "Starting a new cluster. The former Raft log was moved to {0}", aside);
         }
     }
 
