@@ -83,7 +83,9 @@ final class ClusterParts implements AutoCloseable {
         oldCopies = new StaleKeyCleaner(dispatch);
         slotReceiver = new SlotReceiver(dispatch, oldCopies, control::takeNow, member::isSafe);
         formerSlots = new ReturningSlotGuard(state, peers, dispatch.keyspace(), slotReceiver::deleteCopies);
-        joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots, member::shardId);
+        var ownShard = new ClusterMeetService.OwnShard(
+                member::shardId, member::isLeading, () -> dispatch.keyspace().size(0) > 0);
+        joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots, ownShard);
         readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
                 state, control, peers, formerSlots, dispatch.keyspace(), dispatch.keysInTransit()::hasAnyIn, clock);

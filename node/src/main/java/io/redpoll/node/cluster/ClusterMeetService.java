@@ -1,8 +1,11 @@
 package io.redpoll.node.cluster;
 
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.cluster.Ids;
@@ -15,10 +18,13 @@ import io.redpoll.proto.rpc.AssignSlots;
 import io.redpoll.proto.rpc.BeginReply;
 import io.redpoll.proto.rpc.BeginRequest;
 import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.DissolveReply;
+import io.redpoll.proto.rpc.DissolveRequest;
 import io.redpoll.proto.rpc.HostRequest;
 import io.redpoll.proto.rpc.JoinReply;
 import io.redpoll.proto.rpc.JoinRequest;
 import io.redpoll.proto.rpc.JoiningGrpc;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -31,11 +37,13 @@ import java.security.SecureRandom;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -46,7 +54,8 @@ import org.jspecify.annotations.Nullable;
 /// A node that is in no cluster keeps its slots (`CLUSTER ADDSLOTS`) in a draft: a map of version 0 that contains only
 /// this node. It brings these slots along when it joins. When two nodes meet, the node without a cluster joins the
 /// cluster of the other. If neither has a cluster, the node that CLUSTER MEET names starts a new one, and runs the
-/// first sentinel itself if no sentinels are configured.
+/// first sentinel itself if no sentinels are configured. If both have a cluster, an unused one is
+/// [dissolved][ClusterDissolution], and its nodes join the other.
 ///
 /// All calls may wait for other processes.
 public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implements AutoCloseable {
@@ -56,6 +65,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// Enough time for the other node to start a sentinel, and to wait for its election.
     private static final int JOIN_SECONDS_MAX = 60;
 
+    private static final int RETRY_MS = 100;
     private static final int SHARD_ID_BYTES = 20;
 
     /// How many connections this node opens at a time because peers ask it to join.
@@ -71,29 +81,32 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private final Semaphore invitations = new Semaphore(INVITATIONS_MAX);
     private final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX, true);
 
-    /// If this node joined two new nodes at once, each would found a cluster with it.
-    private final ReentrantLock joining = new ReentrantLock();
+    private final MembershipLock membership = new MembershipLock();
     private final ServingState state;
     private final ControlLink control;
     private final SentinelHosting hosting;
     private final PeerChannels peers;
     private final ReturningSlotGuard formerSlots;
-    private final Supplier<String> shardId;
+    private final OwnShard shard;
 
-    /// @param shardId the id of this node's last shard; empty if the node is new or was reset
+    /// The state of this node in its shard.
+    ///
+    /// @param id the id of this node's last shard; empty if the node is new or was reset
+    public record OwnShard(Supplier<String> id, BooleanSupplier isLeading, BooleanSupplier hasKeys) {}
+
     public ClusterMeetService(
             ServingState state,
             ControlLink control,
             SentinelHosting hosting,
             PeerChannels peers,
             ReturningSlotGuard formerSlots,
-            Supplier<String> shardId) {
+            OwnShard shard) {
         this.state = state;
         this.control = control;
         this.hosting = hosting;
         this.peers = peers;
         this.formerSlots = formerSlots;
-        this.shardId = shardId;
+        this.shard = shard;
         control.onMap(hosting::mapChanged);
     }
 
@@ -117,31 +130,57 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     String meet(HostAndPort other) throws InterruptedException {
         meetings.acquire();
         try {
-            return connectAndMeet(other);
+            var remaining = new LinkedHashSet<>(List.of(other));
+            var deadline = Deadline.after(JOIN_SECONDS_MAX, TimeUnit.SECONDS);
+            String firstFailure = null;
+            while (!remaining.isEmpty()) {
+                var next = remaining.getFirst();
+                var failure = connectAndMeet(next, remaining, deadline);
+                remaining.remove(next);
+                firstFailure = firstFailure == null ? failure : firstFailure;
+            }
+            return firstFailure;
         } finally {
             meetings.release();
         }
     }
 
-    private @Nullable String connectAndMeet(HostAndPort other) throws InterruptedException {
+    /// @param remaining gets the nodes of a dissolved cluster, which this node must meet, too
+    /// @param deadline for retries and dissolutions
+    private @Nullable String connectAndMeet(HostAndPort other, Set<HostAndPort> remaining, Deadline deadline)
+            throws InterruptedException {
         var channel = peers.to(other.host(), other.port()).build();
         try {
-            var status = ask(channel);
-            if (status.nodeId().equals(state.slots().self())) {
-                return null;
-            }
-            control.located(NodeAnnouncement.addressTowards(other));
-            if (!control.isMember()) {
-                joining.lockInterruptibly();
+            while (true) {
                 try {
-                    if (!control.isMember()) {
-                        return join(channel, status, other.host());
+                    var status = ask(channel);
+                    if (status.nodeId().equals(state.slots().self())) {
+                        return null;
                     }
-                } finally {
-                    joining.unlock();
+                    control.located(NodeAnnouncement.addressTowards(other));
+                    if (!control.isMember()) {
+                        return joinExclusively(channel, status, other.host());
+                    }
+                    if (!status.isInCluster()) {
+                        return invite(channel);
+                    }
+                    if (state.slots().node(status.nodeId()) != null) {
+                        return null;
+                    }
+                    var refusal = deadline.isExpired() ? "the merge has timed out" : dissolveOne(channel, remaining);
+                    if (refusal != null) {
+                        return "node " + status.nodeId() + " belongs to another cluster: " + refusal;
+                    }
+                } catch (StatusRuntimeException failed) {
+                    if (failed.getStatus().getCode() != Status.Code.ABORTED) {
+                        throw failed;
+                    }
+                    if (deadline.isExpired()) {
+                        return PeerErrors.reason(failed);
+                    }
+                    Thread.sleep(RETRY_MS);
                 }
             }
-            return invite(channel, status);
         } catch (StatusRuntimeException | IOException unanswered) {
             return other + " cannot be reached: " + PeerErrors.reason(unanswered);
         } finally {
@@ -149,25 +188,65 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         }
     }
 
+    /// Dissolves this node's cluster or that of the other node, and adds its nodes to `remaining`.
+    ///
+    /// @return null on success, otherwise the reason of the failure
+    private @Nullable String dissolveOne(ManagedChannel channel, Set<HostAndPort> remaining)
+            throws InterruptedException {
+        try {
+            var chosen = clusterToDissolve(status(channel));
+            if (chosen == null) {
+                return "their slots overlap, or both are in use";
+            }
+            ClusterDissolution.run(chosen, peers);
+            chosen.getNodesList().stream().flatMap(SentinelAddresses::of).forEach(remaining::add);
+            return null;
+        } catch (IllegalArgumentException invalid) {
+            return "its map is invalid";
+        } catch (StatusException failed) {
+            if (failed.getStatus().getCode() == Status.Code.ABORTED) {
+                throw failed.getStatus().asRuntimeException();
+            }
+            return PeerErrors.reason(failed);
+        }
+    }
+
+    private @Nullable ClusterMap clusterToDissolve(StatusReply other) {
+        var own = state.slots();
+        var theirs = other.getMap();
+        MapCheck.check(theirs);
+        boolean isRelated = theirs.getNodesList().stream().anyMatch(node -> own.node(node.getId()) != null);
+        if (isRelated || !isInCluster(other) || own.version() == 0 || own.node(own.self()) == null) {
+            throw MembershipLock.tryAgain("one of the two nodes has an outdated cluster map");
+        }
+        return ClusterDissolution.choose(own.map(), theirs).orElse(null);
+    }
+
+    @Override
+    public StreamObserver<DissolveRequest> dissolve(StreamObserver<DissolveReply> replies) {
+        var call = new DissolveCall(control, hosting, membership, shard, replies);
+        ((ServerCallStreamObserver<DissolveReply>) replies).setOnCloseHandler(call::end);
+        return call;
+    }
+
     /// The facts about the other node. Its map is not kept, because many commands may wait for that node.
     private record OtherNode(String nodeId, boolean isInCluster, boolean hasUnrelatedMap) {}
 
     private OtherNode ask(ManagedChannel channel) throws IOException {
-        var status = ShardGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
-                .status(StatusRequest.newBuilder().setWithMap(true).build());
+        var status = status(channel);
         if (!Ids.isValid(status.getNodeId())) {
             throw new IOException("its ID is invalid");
         }
         return new OtherNode(status.getNodeId(), isInCluster(status), control.isOfAnotherCluster(status.getMap()));
     }
 
-    private @Nullable String invite(ManagedChannel channel, OtherNode other) {
-        if (other.isInCluster()) {
-            return state.slots().node(other.nodeId()) != null
-                    ? null
-                    : "node " + other.nodeId() + " belongs to another cluster";
-        }
+    private static StatusReply status(ManagedChannel channel) {
+        return ShardGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                .status(StatusRequest.newBuilder().setWithMap(true).build());
+    }
+
+    private @Nullable String invite(ManagedChannel channel) {
         var self = control.self();
         var reply = JoiningGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(JOIN_SECONDS_MAX, TimeUnit.SECONDS)
@@ -182,6 +261,19 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         return other.getMap().getVersion() > 0
                 && other.getMap().getNodesList().stream()
                         .anyMatch(node -> node.getId().equals(other.getNodeId()));
+    }
+
+    private @Nullable String joinExclusively(ManagedChannel channel, OtherNode other, String host)
+            throws InterruptedException {
+        membership.lock();
+        try {
+            if (control.isMember()) {
+                throw MembershipLock.tryAgain("this node has just joined a cluster");
+            }
+            return join(channel, other, host);
+        } finally {
+            membership.unlock();
+        }
     }
 
     private @Nullable String join(ManagedChannel channel, OtherNode other, String host) throws InterruptedException {
@@ -229,7 +321,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// This node with the slots that it was given.
     private AddNode asNewNode() {
-        var node = AddNode.newBuilder().setNode(control.self()).setFormerShardId(shardId.get());
+        var node = AddNode.newBuilder()
+                .setNode(control.self())
+                .setFormerShardId(shard.id().get());
         var draft = state.slots().shardOfNode(state.slots().self());
         if (draft != null) {
             node.setShard(draft);
@@ -282,8 +376,24 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     public void admit(AdmitRequest request, StreamObserver<ProposalReply> replies) {
         answer(replies, () -> {
             control.located(request.getAskedHost());
-            var begun = beginCluster();
-            return begun.getAccepted() ? propose(request.getNode()) : begun;
+            // The caller holds its own lock. New nodes wait only in the order of their ids, so that a ring
+            // of them cannot deadlock (wait-die).
+            if (control.isMember()
+                    || request.getNode()
+                                    .getNode()
+                                    .getId()
+                                    .compareTo(state.slots().self())
+                            < 0) {
+                membership.lock();
+            } else {
+                membership.lockWithoutWaiting();
+            }
+            try {
+                var begun = beginCluster();
+                return begun.getAccepted() ? propose(request.getNode()) : begun;
+            } finally {
+                membership.unlock();
+            }
         });
     }
 
@@ -326,6 +436,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 waitingCalls.release();
             }
             replies.onCompleted();
+        } catch (StatusRuntimeException busy) {
+            replies.onError(busy);
         } catch (IOException | InterruptedException e) {
             replies.onError(failure(e));
         }
@@ -344,8 +456,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         return Status.UNAVAILABLE.withDescription(PeerErrors.reason(cause)).asRuntimeException();
     }
 
-    /// Makes this node the first one of a new cluster, unless it is in a cluster already.
-    private synchronized ProposalReply beginCluster() throws IOException, InterruptedException {
+    /// Makes this node the first one of a new cluster, unless it is in a cluster already. Needs the lock.
+    private ProposalReply beginCluster() throws IOException, InterruptedException {
         if (control.isMember()) {
             return ProposalReply.newBuilder().setAccepted(true).build();
         }
@@ -367,15 +479,24 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             if (refusal != null) {
                 return refusal;
             }
-            synchronized (this) {
-                if (!control.isMember()) {
+        }
+        if (!control.isMember()) {
+            try {
+                membership.lock();
+            } catch (StatusRuntimeException busy) {
+                return PeerErrors.reason(busy);
+            }
+            try {
+                if (!control.isMember() && !control.hasConfiguredSentinels()) {
                     return assignDraft(slots, remove);
                 }
+                var begun = beginCluster();
+                if (!begun.getAccepted()) {
+                    return begun.getReason();
+                }
+            } finally {
+                membership.unlock();
             }
-        }
-        var begun = beginCluster();
-        if (!begun.getAccepted()) {
-            return begun.getReason();
         }
         awaitNewestMap();
         if (remove) {
@@ -454,16 +575,20 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 own.set(slot, !remove);
             }
         }
-        var self = control.self();
-        control.takeDraft(ClusterMap.newBuilder()
+        control.takeDraft(
+                draft(control.self(), former == null ? newShardId() : former.getId(), SlotRanges.ranges(own)));
+        return null;
+    }
+
+    static ClusterMap draft(NodeEntry self, String shardId, List<SlotRange> slots) {
+        return ClusterMap.newBuilder()
                 .addNodes(self)
                 .addShards(ShardEntry.newBuilder()
-                        .setId(former == null ? newShardId() : former.getId())
+                        .setId(shardId)
                         .setName("shard-1")
                         .setMaster(self.getId())
-                        .addAllSlots(SlotRanges.ranges(own)))
-                .build());
-        return null;
+                        .addAllSlots(slots))
+                .build();
     }
 
     private static String newShardId() {

@@ -1,5 +1,6 @@
 package io.redpoll.node.cluster;
 
+import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -48,6 +49,10 @@ public final class ControlLink implements AutoCloseable {
     private static final long RETRY_MS = 200;
     private static final long ANSWER_SECONDS = 10;
     private static final long TAKE_SECONDS = 2;
+
+    /// Long, because a node that does not use the map of its new cluster yet could enter a second one.
+    private static final long JOIN_SECONDS = 30;
+
     private static final int REASON_LENGTH_MAX = 2 << 10;
     private static final long SUCCESSION_SECONDS_MAX = 30;
     private static final long PROPOSE_NS_MAX = TimeUnit.SECONDS.toNanos(30);
@@ -325,18 +330,19 @@ public final class ControlLink implements AutoCloseable {
 
     /// Uses a map that did not come over this link. Returns when all listeners have been called.
     public void takeNow(ClusterMap map) {
-        offerAndWait(nextMap, map);
+        offerAndWait(nextMap, map, TAKE_SECONDS);
     }
 
     /// Uses the map of a cluster that this node has just joined. The map and the sentinels of a previous cluster are
     /// forgotten, even if that map has a higher version.
     void join(ClusterMap map) {
-        offerAndWait(joinedMap, map);
+        offerAndWait(joinedMap, map, JOIN_SECONDS);
     }
 
     private void takeJoined(ClusterMap map) {
         var own = state.slots();
-        if (!isMember() && (isOfAnotherCluster(map) || (map.getVersion() <= own.version() && !needsOwnSentinel(own.map())))) {
+        if (!isMember()
+                && (isOfAnotherCluster(map) || (map.getVersion() <= own.version() && !needsOwnSentinel(own.map())))) {
             streams.disconnect();
             use(ClusterMap.getDefaultInstance());
         }
@@ -357,10 +363,10 @@ public final class ControlLink implements AutoCloseable {
                 && map.getNodesList().stream().allMatch(node -> slots.node(node.getId()) == null);
     }
 
-    private void offerAndWait(PendingMap pending, ClusterMap map) {
+    private void offerAndWait(PendingMap pending, ClusterMap map, long seconds) {
         long version = map.getVersion(); // so that a waiting thread does not keep the map
         try {
-            pending.offer(map).get(TAKE_SECONDS, TimeUnit.SECONDS);
+            pending.offer(map).get(seconds, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException slow) {
@@ -370,7 +376,7 @@ public final class ControlLink implements AutoCloseable {
                             + " until then. The disk or the processor is overloaded",
                     new Object[] {
                         Long.toString(version),
-                        Long.toString(TAKE_SECONDS),
+                        Long.toString(seconds),
                         Long.toString(state.slots().version())
                     });
         } catch (RejectedExecutionException ending) {
@@ -441,7 +447,7 @@ public final class ControlLink implements AutoCloseable {
             try {
                 return propose(proposal).join();
             } catch (CompletionException unanswered) {
-                if (closed || System.nanoTime() - beganNs > PROPOSE_NS_MAX) {
+                if (closed || Context.current().isCancelled() || System.nanoTime() - beganNs > PROPOSE_NS_MAX) {
                     return ProposalReply.newBuilder()
                             .setReason("the sentinels do not answer: " + PeerErrors.reason(unanswered))
                             .build();

@@ -146,7 +146,7 @@ public final class SentinelHosting implements AutoCloseable {
     }
 
     /// A newer map may have made this node start a sentinel meanwhile.
-    private synchronized void deleteUnlessRunning() throws IOException {
+    synchronized void deleteUnlessRunning() throws IOException {
         if (sentinel == null && Files.exists(directory)) {
             delete(directory);
         }
@@ -281,7 +281,7 @@ public final class SentinelHosting implements AutoCloseable {
                     .flatMap(SentinelAddresses::of)
                     .anyMatch(address -> address.equals(ownAddress()));
         } else if (wasListed) {
-            wasListed = !tryStartThread(this::end);
+            wasListed = (starting != null || sentinel != null) && !tryStartThread(this::end);
         } else if (isJoining) {
             var running = sentinel;
             if (running != null && running.wasRemoved()) {
@@ -357,8 +357,7 @@ public final class SentinelHosting implements AutoCloseable {
         if (sentinel == null || isListed(newest(control.slots().map()), control.self())) {
             return;
         }
-        closeSentinel();
-        control.forgetEmbedded();
+        suspend();
         if (!isClosed) {
             executor.execute(() -> isJoining = false); // a start does nothing while the former sentinel runs
         }
@@ -429,6 +428,22 @@ public final class SentinelHosting implements AutoCloseable {
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /// Whether no sentinel has to start or stop, as far as this node knows.
+    boolean isGroupComplete() {
+        var slots = control.slots();
+        var map = slots.map();
+        return starting == null
+                && (sentinel != null) == isListed(map, control.self())
+                && map.getSentinelsCount() >= EmbeddedSentinel.wanted(map.getNodesCount())
+                && map.getSentinelsList().stream().allMatch(entry -> slots.node(entry.getId()) != null);
+    }
+
+    /// Stops the sentinel, and keeps its log for [#resume(ClusterMap)].
+    synchronized void suspend() {
+        closeSentinel();
+        control.forgetEmbedded();
     }
 
     /// See [EmbeddedSentinel#resign()].

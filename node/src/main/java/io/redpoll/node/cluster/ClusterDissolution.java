@@ -1,0 +1,115 @@
+package io.redpoll.node.cluster;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import io.redpoll.proto.cluster.MapChanges;
+import io.redpoll.proto.cluster.SlotRanges;
+import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.DissolveReply;
+import io.redpoll.proto.rpc.DissolveRequest;
+import io.redpoll.proto.rpc.DissolveRequest.Step;
+import io.redpoll.proto.rpc.JoiningGrpc;
+import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.SentinelEntry;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/// Turns an unused cluster back into single nodes with their slots, so that they can join another cluster.
+///
+/// Two Raft groups cannot merge, but CLUSTER MEET between pairs of new nodes creates several. So one of two
+/// clusters that meet is dissolved. Each step is completed on all its nodes before the next one begins:
+///
+/// 1. Lock the nodes, in the order of their ids to avoid deadlocks. If all have the same map, none is missing.
+/// 2. Stop the sentinels. Otherwise they would send their map or their log to nodes that have already left.
+/// 3. Replace the maps by drafts.
+///
+/// No step deletes keys. If the caller crashes before the last step, the cluster continues as it was.
+/// [DissolveCall] is the other side of the protocol.
+final class ClusterDissolution {
+    /// Each node takes a connection.
+    static final int NODES_MAX = 32;
+
+    private static final int SECONDS_MAX = 60;
+
+    /// The same on all nodes, so that two clusters do not dissolve each other.
+    private static final Comparator<ClusterMap> SMALLER_FIRST = Comparator.<ClusterMap>comparingInt(
+                    map -> slots(map).cardinality())
+            .thenComparingInt(ClusterMap::getNodesCount)
+            .thenComparing(map -> nodesById(map).getFirst().getId());
+
+    private ClusterDissolution() {}
+
+    /// Chooses which of two clusters to dissolve; empty if they cannot become one.
+    static Optional<ClusterMap> choose(ClusterMap one, ClusterMap other) {
+        if (slots(one).intersects(slots(other))) {
+            return Optional.empty();
+        }
+        return Stream.of(one, other).filter(ClusterDissolution::isAllowed).min(SMALLER_FIRST);
+    }
+
+    /// Whether the drafts of the nodes can hold everything that was configured in this cluster.
+    static boolean isAllowed(ClusterMap map) {
+        return map.getNodesCount() <= NODES_MAX
+                && map.getSentinelsList().stream().allMatch(SentinelEntry::getInNode)
+                && map.getShardsList().stream().allMatch(shard -> shard.getReplicasCount() == 0)
+                && map.getUsers().getVersion() == 0
+                && map.getMovesCount() == 0
+                && map.getTransfersCount() == 0;
+    }
+
+    private static BitSet slots(ClusterMap map) {
+        var slots = new BitSet();
+        map.getShardsList().forEach(shard -> slots.or(SlotRanges.of(shard.getSlotsList())));
+        return slots;
+    }
+
+    private static List<NodeEntry> nodesById(ClusterMap map) {
+        return map.getNodesList().stream()
+                .sorted(Comparator.comparing(NodeEntry::getId))
+                .toList();
+    }
+
+    /// Returns when all nodes have left the cluster.
+    ///
+    /// @throws StatusException if a node refuses or does not answer
+    static void run(ClusterMap map, PeerChannels peers) throws StatusException, InterruptedException {
+        var request = DissolveRequest.newBuilder().setMapChecksum(MapChanges.checksum(map));
+        var channels = new ArrayList<ManagedChannel>();
+        var calls = new ArrayList<BlockingClientCall<DissolveRequest, DissolveReply>>();
+        try {
+            for (var node : nodesById(map)) {
+                channels.add(peers.to(node).build());
+                calls.add(JoiningGrpc.newBlockingV2Stub(channels.getLast())
+                        .withDeadlineAfter(SECONDS_MAX, TimeUnit.SECONDS)
+                        .dissolve());
+                runStep(List.of(calls.getLast()), request.setStep(Step.LOCK).build());
+            }
+            runStep(calls, request.setStep(Step.STOP_SENTINEL).build());
+            runStep(calls, request.setStep(Step.LEAVE).build());
+        } finally {
+            channels.forEach(ManagedChannel::shutdownNow);
+        }
+    }
+
+    private static void runStep(List<BlockingClientCall<DissolveRequest, DissolveReply>> calls, DissolveRequest request)
+            throws StatusException, InterruptedException {
+        for (var call : calls) {
+            call.write(request);
+        }
+        for (var call : calls) {
+            if (call.read() == null) {
+                throw Status.UNAVAILABLE
+                        .withDescription("a node has ended the call")
+                        .asException();
+            }
+        }
+    }
+}
