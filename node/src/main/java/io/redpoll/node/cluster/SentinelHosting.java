@@ -292,6 +292,7 @@ public final class SentinelHosting implements AutoCloseable {
         // New sentinels send a map before they have added themselves to it. A node cannot join a group that it does not
         // know, and would start a second one.
         if (!slots.hasSentinelsInNodes() || isListed(map, control.self())) {
+            candidates = List.of(); // a turn must not carry over to this node's next cluster
             return;
         }
         noteFailures(slots);
