@@ -1,6 +1,7 @@
 package io.redpoll.node.memory;
 
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.process.MemoryCeiling;
 
 /// The free blocks of one size, for all threads.
 ///
@@ -39,6 +40,9 @@ final class BlockList {
     /// The trailer of the first span with free blocks, or 0.
     private long first;
 
+    /// The trailer of a span in that list that is in a file of [Swap], or 0.
+    private long swapped;
+
     BlockList(Spans spans, int sizeClass) {
         this.spans = spans;
         this.sizeClass = sizeClass;
@@ -74,11 +78,34 @@ final class BlockList {
         return blocks * blockBytes;
     }
 
-    private long takeOne() {
+    /// At the memory limit, even free memory must not be used if its pages may have been discarded or never
+    /// touched. That is so for free spans, and for the blocks of large spans.
+    private long spanWithRoom() {
+        if ((first == 0 || spanBytes == Spans.LARGE_BYTES) && MemoryCeiling.isAtLimitWith(0) && tryFindSwapped()) {
+            return swapped;
+        }
         if (first == 0) {
             start(spans.take(spanBytes, sizeClass));
         }
-        long span = first;
+        return first;
+    }
+
+    private boolean tryFindSwapped() {
+        if (first != 0 && Swap.PROCESS.contains(first & -Spans.LARGE_BYTES)) {
+            swapped = first;
+        } else if (swapped == 0) {
+            long address = spans.tryTakeSwapped(spanBytes, sizeClass);
+            if (address == 0) {
+                return false;
+            }
+            start(address);
+            swapped = first;
+        }
+        return true;
+    }
+
+    private long takeOne() {
+        long span = spanWithRoom();
         long block = Memory.getLong(span + FREE);
         if (block != 0) {
             Memory.putLong(span + FREE, Memory.getLongUnchecked(block));
@@ -203,6 +230,9 @@ final class BlockList {
     }
 
     private void unlink(long span) {
+        if (span == swapped) {
+            swapped = 0;
+        }
         long next = Memory.getLong(span + NEXT);
         long previous = Memory.getLong(span + PREVIOUS);
         if (previous == 0) {

@@ -18,16 +18,20 @@ public final class Evacuation {
     private final Slab slab;
     private final Spans spans;
     private final List<Integer> regions;
-    private final long reservedBytesMax;
+    private final long unswappedBytesMax;
 
     /// Begins to empty the regions with these numbers.
     Evacuation(Slab slab, Spans spans, List<Integer> regions) {
         this.slab = slab;
         this.spans = spans;
         this.regions = regions;
-        reservedBytesMax = slab.reserved() + GROWTH_BYTES_MAX;
+        unswappedBytesMax = unswappedBytes() + GROWTH_BYTES_MAX;
         leave();
         slab.nextPhase();
+    }
+
+    private long unswappedBytes() {
+        return slab.reserved() - Swap.PROCESS.bytes();
     }
 
     private void leave() {
@@ -55,7 +59,7 @@ public final class Evacuation {
     /// block that nobody frees meanwhile.
     public boolean concerns(long address) {
         return spans.isLeaving(address)
-                && (MemoryCeiling.PROCESS.availableBytes() > 0 || slab.reserved() <= reservedBytesMax);
+                && (MemoryCeiling.PROCESS.availableBytes() > 0 || unswappedBytes() <= unswappedBytesMax);
     }
 
     /// How many regions were chosen.

@@ -75,20 +75,36 @@ final class Spans {
     }
 
     private synchronized long takeAddress(long bytes, int sizeClass, boolean needsSwap) {
+        return bytes == SMALL_BYTES && !broken.isEmpty()
+                ? takeFromBroken(sizeClass)
+                : takeFromEmpty(region(needsSwap), bytes, sizeClass);
+    }
+
+    /// Like [#take(long, int)], for a span in a file of [Swap]; 0 if the disk has no room.
+    synchronized long tryTakeSwapped(long bytes, int sizeClass) {
+        if (bytes == SMALL_BYTES && !broken.isEmpty() && Swap.PROCESS.contains(space.regionAt(broken.getFirst()))) {
+            return takeFromBroken(sizeClass);
+        }
+        int region = coldRegion();
+        if (!Swap.PROCESS.add(space.regionAt(region), LARGE_BYTES)) {
+            discard(region);
+            return 0;
+        }
+        return takeFromEmpty(region, bytes, sizeClass);
+    }
+
+    private long takeFromEmpty(int region, long bytes, int sizeClass) {
         if (bytes == LARGE_BYTES) {
-            int region = region(needsSwap);
             owners[region * OF_REGION] = (byte) (sizeClass + 1);
             return space.regionAt(region);
         }
-        Integer broke = broken.peekFirst();
-        int region;
-        if (broke == null) {
-            region = region(needsSwap);
-            free[region] = ALL_FREE;
-            broken.addFirst(region);
-        } else {
-            region = broke;
-        }
+        free[region] = ALL_FREE;
+        broken.addFirst(region);
+        return takeFromBroken(sizeClass);
+    }
+
+    private long takeFromBroken(int sizeClass) {
+        int region = broken.getFirst();
         int span = Integer.numberOfTrailingZeros(free[region]);
         free[region] &= free[region] - 1;
         trimmed.clear(region);
@@ -218,12 +234,16 @@ final class Spans {
         if (!warm.isEmpty()) {
             return warm.removeLast();
         }
-        reservedBytes += LARGE_BYTES;
-        int region = cold.isEmpty() ? newRegion() : cold.removeLast();
+        int region = coldRegion();
         if (needsSwap) {
             Swap.PROCESS.add(space.regionAt(region), LARGE_BYTES);
         }
         return region;
+    }
+
+    private int coldRegion() {
+        reservedBytes += LARGE_BYTES;
+        return cold.isEmpty() ? newRegion() : cold.removeLast();
     }
 
     private int newRegion() {

@@ -144,10 +144,12 @@ public final class Swap {
     }
 
     /// Replaces unused pages by a file, if the disk has room.
-    void add(long address, long bytes) {
+    ///
+    /// @return whether it has
+    boolean add(long address, long bytes) {
         if (map(address, bytes) == SwapFile.FAILED) {
             hasFailed = true;
-            return;
+            return false;
         }
         addresses.add(address);
         swappedBytes.addAndGet(bytes);
@@ -158,6 +160,7 @@ public final class Swap {
                             + " which is slow: delete keys, or raise the limit",
                     Long.toString(MemoryCeiling.LIMIT_BYTES >> 20));
         }
+        return true;
     }
 
     /// Like [SwapFile#map], if the disk has room. The caller unmaps the file, which does not count as data.

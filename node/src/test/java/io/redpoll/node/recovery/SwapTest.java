@@ -9,6 +9,8 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.memory.Slab;
+import io.redpoll.node.memory.SlabCache;
 import io.redpoll.node.memory.Swap;
 import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.Memory;
@@ -19,18 +21,30 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/// A record that no limit has stopped does not take the process above its memory limit.
+/// Allocations that no other check has stopped do not take the process above its memory limit.
 @Needs(PROCESS)
-class SwappedRecordTest {
+class SwapTest {
     private static final int LIMIT_BYTES = 192 << 20;
+    private static final int REGION_BYTES = 2 << 20;
 
     @Test
     void recordAsLargeAsTheLimitReachesTheJournal() throws Exception {
-        var command = new ArrayList<>(NodeProcess.javaCommand(SwappedRecordTest.class));
+        runInProcess("record");
+    }
+
+    @Test
+    void discardedPagesAreNotUsedAtTheLimit() throws Exception {
+        runInProcess("blocks");
+    }
+
+    private static void runInProcess(String scenario) throws Exception {
+        var command = new ArrayList<>(NodeProcess.javaCommand(SwapTest.class));
         command.add(1, "-Dredpoll.memory-limit=" + LIMIT_BYTES);
+        command.add(scenario);
         var process = new ProcessBuilder(command).redirectErrorStream(true).start();
         try (var output = process.inputReader()) {
             var text = output.readAllAsString();
@@ -39,8 +53,47 @@ class SwappedRecordTest {
     }
 
     /// Runs in its own process, because the limit is set at the start.
-    static void main() throws IOException {
+    static void main(String[] scenario) throws IOException {
         Swap.PROCESS.enable(new Swap.Settings(() -> Path.of("target"), () -> 0, 0)); // /tmp may be a tmpfs
+        if (scenario[0].equals("record")) {
+            appendRecord();
+        } else {
+            refillSparseRegions();
+        }
+    }
+
+    private static void refillSparseRegions() {
+        var slab = new Slab();
+        var cache = slab.cache();
+        allocateRegions(cache).forEach(Runnable::run);
+        cache.releaseCachedBlocks();
+        slab.discardFreePages();
+        while (Swap.PROCESS.bytes() == 0) {
+            Memory.fill(cache.allocate(REGION_BYTES), REGION_BYTES, (byte) 1);
+        }
+
+        allocateRegions(cache);
+
+        assertFalse(MemoryCeiling.isAboveLimitWith(0), "the process is above its limit");
+    }
+
+    /// Fills regions with small spans and with large ones. Returns tasks that free all but one block of each.
+    private static List<Runnable> allocateRegions(SlabCache cache) {
+        var deletions = new ArrayList<Runnable>();
+        for (int region = 0; region < 24; region++) {
+            int bytes = region < 12 ? 1024 : 16_384 << (region % 3);
+            for (int i = 0; i < REGION_BYTES / bytes - 1; i++) {
+                long block = cache.allocate(bytes);
+                Memory.fill(block, bytes, (byte) 1);
+                if (i > 0) {
+                    deletions.add(() -> cache.free(block, bytes));
+                }
+            }
+        }
+        return deletions;
+    }
+
+    private static void appendRecord() throws IOException {
         var record = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, Long.BYTES);
         for (long at = 0; at < LIMIT_BYTES; at += Long.BYTES) {
             record = GrowingBuffers.makeRoom(record, Long.BYTES).writeLongLE(at);
