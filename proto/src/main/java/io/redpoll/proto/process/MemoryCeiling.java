@@ -31,8 +31,9 @@ public final class MemoryCeiling {
     /// shrinks below 256 MiB, because the JVM alone nearly fills 128 MiB.
     private static final long MARGIN_BYTES = 32L << 20;
 
-    /// The part of the margin that neither data nor large buffers may take. They are swapped instead.
-    public static final long LAST_BYTES = 12 << 20;
+    /// The part of the margin that neither data nor large buffers may take. They are swapped instead. It
+    /// includes the kernel's page tables, which take 1/512 of the memory and of the swap files.
+    public static final long LAST_BYTES = (12 << 20) + LIMIT_BYTES / 128;
 
     /// Above the ceiling, the process is trimmed each time that it has grown by this much.
     private static final long TRIM_STEP_BYTES = 2 << 20;
