@@ -31,6 +31,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -77,6 +79,7 @@ final class Listeners implements AutoCloseable {
     private List<Channel> listening = new ArrayList<>();
     private Place place = new Place(List.of(), 0);
     private String unixSocket = "";
+    private boolean isRetrying;
 
     /// @param acceptor the event loop that accepts connections
     /// @param loops the event loops that serve the accepted connections
@@ -162,7 +165,29 @@ final class Listeners implements AutoCloseable {
         try {
             listening.addAll(bindAll(place, backlog));
         } catch (IOException e) {
+            LOG.log(Level.SEVERE, "Cannot listen on the former address, retrying every second: {0}", e.getMessage());
+            retryLater(backlog);
             throw new ConfigException("Failed to bind to the former addresses: " + e.getMessage());
+        }
+    }
+
+    private void retryLater(int backlog) {
+        if (!isRetrying) {
+            isRetrying = true;
+            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(() -> retry(backlog));
+        }
+    }
+
+    /// Takes the port back from another process that has bound it during a [#move(Place, int)].
+    private synchronized void retry(int backlog) {
+        boolean isNeeded = isRetrying && port() == 0;
+        isRetrying = false;
+        try {
+            if (isNeeded) {
+                listening.addAll(bindAll(place, backlog));
+            }
+        } catch (IOException stillInUse) {
+            retryLater(backlog);
         }
     }
 
@@ -318,6 +343,7 @@ final class Listeners implements AutoCloseable {
     /// Stops accepting connections. Open connections stay.
     @Override
     public synchronized void close() {
+        isRetrying = false;
         for (var channel : listening) {
             channel.close().awaitUninterruptibly();
         }
