@@ -25,11 +25,13 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates updates) 
             for (var origin : Origin.values()) {
                 var settings = config.file().settings(master, origin);
                 if (!settings.equals(Settings.getDefaultInstance())) {
+                    boolean isFirstEdit =
+                            origin != Origin.CONFIGURATION && group.state().isUnknown(master.name());
                     var configure = Configure.newBuilder()
                             .setName(master.name())
                             .setSettings(settings)
                             .setFromFile(origin == Origin.CONFIGURATION)
-                            .setIfAbsent(origin == Origin.WRITTEN);
+                            .setIfAbsent(origin == Origin.WRITTEN || isFirstEdit);
                     propose(group, master, ControlEntry.newBuilder().setConfigure(configure));
                 }
             }

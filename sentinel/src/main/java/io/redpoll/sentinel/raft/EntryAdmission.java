@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.raft;
 
+import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
 import io.redpoll.proto.rpc.SentinelEntry;
@@ -141,6 +142,9 @@ final class EntryAdmission {
         if (entry.getJoin().getInNode() && isRemoved(entry.getJoin())) {
             return refusal(request, "this sentinel is not a member any more");
         }
+        if (entry.hasConfigure() && isForRemovedMaster(entry.getConfigure())) {
+            return refusal(request, "No such master with that name");
+        }
         var reason = LIMITS.refusal(state.get(), entry);
         if (reason.isEmpty()) {
             return commit.run();
@@ -148,6 +152,13 @@ final class EntryAdmission {
         return entry.hasProposal()
                 ? refusal(request, reason.get())
                 : reply(request, ControlOutcome.newBuilder().setReason(reason.get()));
+    }
+
+    /// No command could delete such settings. Only those of a file may come before their master.
+    private boolean isForRemovedMaster(Configure configure) {
+        return !configure.getFromFile()
+                && !configure.getIfAbsent()
+                && state.get().isUnknown(configure.getName());
     }
 
     /// Whether no member has the sentinel's address. A node would never replace a removed sentinel that the

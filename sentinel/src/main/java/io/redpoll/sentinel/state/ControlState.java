@@ -11,12 +11,14 @@ import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 
 /// The state that the group has committed, at one moment. Immutable, so that every thread can read it without a lock.
 ///
@@ -27,10 +29,17 @@ public final class ControlState {
     /// default for monitored masters.
     public static final String EVERY_SHARD = "*";
 
+    /// Of two names for the same nodes, the one that knows more; otherwise the first.
+    private static final BinaryOperator<Shard> BETTER_INFORMED =
+            BinaryOperator.maxBy(Comparator.comparingLong(Shard::epoch)
+                    .thenComparingInt(Shard::strictReplicas)
+                    .thenComparing(shard -> !shard.replicas().isEmpty()));
+
     private final ControlSnapshot snapshot;
     private final List<Shard> shards;
     private final Map<String, NodeEntry> nodeOfId;
     private final Map<String, Shard> shardOfName;
+    private final Map<String, Shard> monitoredOfNode = new HashMap<>();
     private final Set<String> hosts = new HashSet<>();
 
     public ControlState(ControlSnapshot snapshot) {
@@ -40,6 +49,10 @@ public final class ControlState {
         this.shardOfName = HashMap.newHashMap(shards.size());
         shards.forEach(shard -> shardOfName.putIfAbsent(shard.name(), shard));
         shards.forEach(shard -> shard.nodes().forEach(node -> hosts.add(node.getHost())));
+        for (var shard : shards.subList(0, snapshot.getMonitoredCount())) {
+            shard.nodes().forEach(node -> monitoredOfNode.merge(node.getId(), shard, BETTER_INFORMED));
+        }
+        monitoredOfNode.remove("");
         snapshot.getMap().getSentinelsList().forEach(sentinel -> hosts.add(sentinel.getHost()));
     }
 
@@ -146,8 +159,25 @@ public final class ControlState {
         return Optional.ofNullable(nodeOfId.get(id));
     }
 
+    /// The shard that decides about a node, which may be monitored under several names.
     public Optional<Shard> shardOf(String nodeId) {
-        return shards.stream().filter(shard -> shard.node(nodeId).isPresent()).findFirst();
+        return Optional.ofNullable(monitoredOfNode.get(nodeId))
+                .or(() -> shards.stream()
+                        .filter(shard -> shard.node(nodeId).isPresent())
+                        .findFirst());
+    }
+
+    /// The shard that runs the elections for a monitored master; empty unless the given one is only an alias of it.
+    public Optional<Shard> aliasTarget(Shard shard) {
+        return Optional.ofNullable(monitoredOfNode.get(shard.master().getId()))
+                .filter(target -> shard.plain() && !target.name().equals(shard.name()));
+    }
+
+    /// Whether neither a shard nor any settings have this name.
+    public boolean isUnknown(String name) {
+        return !name.equals(EVERY_SHARD)
+                && shard(name).isEmpty()
+                && settings(name).equals(Settings.getDefaultInstance());
     }
 
     private static List<Shard> shardsOf(ControlSnapshot snapshot, Map<String, NodeEntry> nodes) {
