@@ -4,6 +4,7 @@ import static io.redpoll.node.command.Command.holds;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 
+import io.grpc.Deadline;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// The SENTINEL commands: show masters, replicas and sentinels, and change how masters are monitored. Each shard of
@@ -39,6 +41,9 @@ import java.util.function.Consumer;
 public final class SentinelCommands implements Family {
     /// The limit for backtracking in one name, because a pattern is compared with all names on the event loop.
     private static final int REPEATED_BYTES_MAX = 1 << 16;
+
+    /// A reset takes one entry for each master, so that many resets at once could keep the group busy for an hour.
+    private static final int RESET_SECONDS_MAX = 30;
 
     private static final Consumer<RespWriter> OK = RespWriter::ok;
 
@@ -347,10 +352,14 @@ public final class SentinelCommands implements Family {
             }
         }
         DeferredWork.reply(call, () -> {
+            var deadline = Deadline.after(RESET_SECONDS_MAX, TimeUnit.SECONDS);
             if (!shards.isEmpty()) {
                 plane.discovery().reset();
             }
             for (var shard : shards) {
+                if (deadline.isExpired()) {
+                    throw CommandException.error("the reset has timed out before master " + shard.name());
+                }
                 forgetReplicas(shard);
             }
             return reply -> reply.integer(shards.size());
