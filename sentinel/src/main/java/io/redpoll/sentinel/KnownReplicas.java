@@ -78,6 +78,7 @@ record KnownReplicas(Map<String, List<Address>> configured, ControlPlane plane, 
 
     private static boolean hasLost(StatusReply status, String masterId) {
         return status.getRole() != Role.LEADER
+                && !status.getClusterEnabled()
                 && !status.getLinkUp()
                 && status.getLeaderId().equals(masterId)
                 && !status.getNodeId().equals(masterId);

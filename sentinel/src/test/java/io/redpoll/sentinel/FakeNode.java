@@ -70,6 +70,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     /// The terms that came with each appointment.
     final Queue<LeaseTerms> appointments = new ConcurrentLinkedQueue<>();
 
+    volatile boolean isClusterEnabled = true;
     volatile boolean hasLeaseEnded;
     volatile String shardId = "";
 
@@ -133,6 +134,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
 
     /// Makes the node a standalone master, which leads according to its own configuration.
     synchronized void leadAlone(String replication) {
+        isClusterEnabled = false;
         role = Role.LEADER;
         caughtUp = true;
         info = replication;
@@ -310,7 +312,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 .setCaughtUp(caughtUp)
                 .setShardId(shardId)
                 .setKeys(keys)
-                .setClusterEnabled(true)
+                .setClusterEnabled(isClusterEnabled)
                 .setLinkUp(canLink && !leaderId.isEmpty() && !leaderId.equals(id()))
                 .addAllRefusedReplicas(refusedReplicas)
                 .setMissedLeader(missedLeader)

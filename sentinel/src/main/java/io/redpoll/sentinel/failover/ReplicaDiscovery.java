@@ -94,7 +94,9 @@ final class ReplicaDiscovery {
             return;
         }
         var status = observation.status();
-        if (mayHaveLostWrites(status)) {
+        if (status.getClusterEnabled()) {
+            clusterRefusal(shard).filter(this::isNewWarning).ifPresent(text -> events.warn(shard.name() + ": " + text));
+        } else if (mayHaveLostWrites(status)) {
             var master = status(shard, shard.master()).filter(Diagnosis::isLastLeader);
             if (master.isPresent()) {
                 learnMaster(shard, shard.master(), master.get(), Stream.empty());
@@ -189,7 +191,9 @@ final class ReplicaDiscovery {
     /// INFO, because a replica that refuses the login is never added.
     Optional<String> refusal(Shard shard) {
         var master = shard.master();
-        var ofMaster = refusal(master, health.refusal(master)).or(() -> infoRefusal(shard));
+        var ofMaster = refusal(master, health.refusal(master))
+                .or(() -> infoRefusal(shard))
+                .or(() -> clusterRefusal(shard));
         if (ofMaster.isPresent()) {
             return ofMaster;
         }
@@ -207,6 +211,14 @@ final class ReplicaDiscovery {
             first = first.or(() -> reason);
         }
         return first;
+    }
+
+    /// Elections for `sentinel monitor` would compete with those of the node's cluster.
+    private Optional<String> clusterRefusal(Shard shard) {
+        var last = health.lastObservation(shard.master());
+        return shard.master().getId().isEmpty() && last != null && last.status().getClusterEnabled()
+                ? refusal(shard.master(), "it is in cluster mode, which needs no sentinel monitor")
+                : Optional.empty();
     }
 
     private Optional<String> infoRefusal(Shard shard) {
