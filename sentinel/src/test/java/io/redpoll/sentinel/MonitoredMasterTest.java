@@ -4,8 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Monitor;
+import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.Unmonitor;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
@@ -41,6 +43,8 @@ class MonitoredMasterTest {
         sentinels.startAll();
         master = sentinels.node(1, masterPort);
         replica = sentinels.node(2, replicaPort);
+        master.isClusterEnabled = false;
+        replica.isClusterEnabled = false;
     }
 
     @AfterEach
@@ -89,6 +93,51 @@ class MonitoredMasterTest {
         sentinels.propose(
                 ControlEntry.newBuilder().setUnmonitor(Unmonitor.newBuilder().setName("mymaster")));
         Await.until("the master needs no lease any more", () -> replica.hasLeaseEnded);
+    }
+
+    @Test
+    void masterWithTwoNamesIsReplacedOnce() throws Exception {
+        monitorMasterWithReplica();
+        var alias = monitoring(masterPort, false);
+        sentinels.propose(alias.setMonitor(alias.getMonitor().toBuilder().setName("second")));
+        Await.until(
+                "both names know the replica",
+                () -> !sentinels.shard("second").replicas().isEmpty());
+
+        master.hangForClients();
+
+        Await.until("clients of both names are told", () -> sentinels.count("+switch-master") >= 6);
+        assertEquals(replica.id(), sentinels.shard("second").master().getId());
+        assertEquals(1, replica.appointments.size());
+    }
+
+    @Test
+    void clusterNodeIsNotMonitored() throws Exception {
+        leadWithReplica();
+        master.isClusterEnabled = true;
+
+        monitor();
+
+        Await.until(
+                "the reason is known",
+                () -> sentinels
+                        .get(sentinels.leading())
+                        .supervisors()
+                        .refusal(sentinels.shard("mymaster"))
+                        .orElse("")
+                        .contains("cluster mode"));
+        assertEquals("", sentinels.shard("mymaster").master().getId());
+    }
+
+    @Test
+    void settingsOfAnUnknownMasterAreRefused() throws IOException {
+        var settings = Configure.newBuilder()
+                .setName("removed")
+                .setSettings(Settings.newBuilder().setQuorum(1));
+
+        var outcome = sentinels.any().group().propose(ControlEntry.newBuilder().setConfigure(settings));
+
+        assertEquals("No such master with that name", outcome.getReason());
     }
 
     @Test

@@ -50,7 +50,9 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     public static Ballot by(String sentinel, Shard shard, long epoch) {
         // The coordinator's name includes the shard id. This sentinel may have begun epoch 1 in two shards, and a node
         // that moves between them must not mistake their journals for the same history.
-        return new Ballot(shard, epoch, shard.plain() ? sentinel : sentinel + "/" + shard.id());
+        // A node that is monitored under two names must not promise one epoch to both.
+        var suffix = shard.plain() ? Integer.toHexString(shard.name().hashCode()) : shard.id();
+        return new Ballot(shard, epoch, sentinel + "/" + suffix);
     }
 
     public PromiseRequest promiseRequest() {

@@ -79,14 +79,14 @@ final class LeaseGrants implements Leases {
         return leads;
     }
 
-    /// Forgets removed nodes and shards. A master may be monitored again, so the time of its last lease then
-    /// counts for all shards that have none.
+    /// Forgets removed nodes and shards, and aliases. A master may be monitored again, so the time of its last
+    /// lease then counts for all shards that have none.
     synchronized void forgetRemoved() {
         var state = group.state();
         overridden.removeIf(id -> state.node(id).isEmpty());
         for (var grants = grantedAtNs.entrySet().iterator(); grants.hasNext(); ) {
             var grant = grants.next();
-            if (state.shard(grant.getKey()).isEmpty()) {
+            if (state.shard(grant.getKey()).filter(shard -> !isAlias(shard)).isEmpty()) {
                 otherGrantsUntilNs += Math.max(0, grant.getValue() - otherGrantsUntilNs);
                 grants.remove();
             }
@@ -136,7 +136,11 @@ final class LeaseGrants implements Leases {
     }
 
     private boolean couldFailOver(Shard shard) {
-        return group.leads() && group.state().shard(shard.name()).isPresent() && hasQuorum(shard);
+        return group.leads() && group.state().shard(shard.name()).isPresent() && !isAlias(shard) && hasQuorum(shard);
+    }
+
+    private boolean isAlias(Shard shard) {
+        return group.state().aliasTarget(shard).isPresent();
     }
 
     /// A new sentinel is a majority of its group of one, but must not keep a master that is cut off accepting

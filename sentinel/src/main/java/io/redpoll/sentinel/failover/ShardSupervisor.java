@@ -5,6 +5,7 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.IdentifyShard;
 import io.redpoll.proto.rpc.Installed;
 import io.redpoll.proto.rpc.KeepData;
+import io.redpoll.proto.rpc.Learn;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.time.MonotonicClock;
@@ -82,6 +83,13 @@ final class ShardSupervisor {
         if (busy.isLocked()) {
             return false;
         }
+        var target = group.state().aliasTarget(shard);
+        if (target.isPresent()) {
+            if (canCopy(shard, target.get()) && clock.nowNs() - retryAtNs >= 0) {
+                Thread.ofVirtual().name("supervisor of " + name).start(this::act);
+            }
+            return target.get().epoch() == shard.epoch();
+        }
         switch (diagnose(shard)) {
             case WELL -> {
                 lastWarning = "";
@@ -155,6 +163,11 @@ final class ShardSupervisor {
             if (shard.isEmpty() || !group.leads()) {
                 return;
             }
+            var target = group.state().aliasTarget(shard.get());
+            if (target.isPresent()) {
+                copy(shard.get(), target.get());
+                return;
+            }
             switch (diagnose(shard.get())) {
                 case ADOPT -> adopt(shard.get());
                 case ELECT -> {
@@ -179,13 +192,36 @@ final class ShardSupervisor {
         }
     }
 
+    private boolean canCopy(Shard alias, Shard target) {
+        var master = health.of(target.master(), target);
+        return target.epoch() > alias.epoch() && Diagnosis.hasMaster(target, master, master.observation());
+    }
+
+    /// Gives an alias the result of an election. Its own elections would compete with those of the other name.
+    private void copy(Shard alias, Shard target) throws IOException {
+        if (!canCopy(alias, target)) {
+            return;
+        }
+        retryAtNs = clock.nowNs() + RETRY_NS_MIN; // in case the group refuses
+        for (var node : target.nodes()) {
+            if (alias.node(node.getId()).isEmpty()) {
+                group.propose(ControlEntry.newBuilder()
+                        .setLearn(Learn.newBuilder().setShard(name).setNode(node)));
+            }
+        }
+        actedAtNs = clock.nowNs();
+        adopt(alias, target.master(), target.epoch());
+    }
+
     private void adopt(Shard shard) throws IOException {
         var leader = Diagnosis.successor(shard, node -> verdict(shard, node)).orElse(shard.master());
         var observation = health.of(leader, shard).observation();
-        if (observation == null) {
-            return;
+        if (observation != null) {
+            adopt(shard, leader, observation.status().getPosition().getEpoch());
         }
-        long epoch = observation.status().getPosition().getEpoch();
+    }
+
+    private void adopt(Shard shard, NodeEntry leader, long epoch) throws IOException {
         group.propose(ControlEntry.newBuilder()
                 .setAppoint(Appoint.newBuilder()
                         .setShard(name)
@@ -193,7 +229,7 @@ final class ShardSupervisor {
                         .setMaster(leader.getId())
                         .setAfter(shard.epoch())
                         .setVotersVersion(shard.entry().getVotersVersion())));
-        if (!leader.equals(shard.master())) {
+        if (!leader.getId().equals(shard.master().getId())) {
             group.propose(ControlEntry.newBuilder()
                     .setInstalled(Installed.newBuilder().setShard(name).setEpoch(epoch)));
         }

@@ -163,7 +163,9 @@ public final class ShardSupervisors {
     /// A master that has agreed on its voters with another group must not get others from a group that cannot replace
     /// it.
     private boolean isAgreementDue(Shard shard) {
-        if (!agreements.isDue(shard) || authority.apply(shard) == Authority.NONE) {
+        if (!agreements.isDue(shard)
+                || authority.apply(shard) == Authority.NONE
+                || group.state().aliasTarget(shard).isPresent()) {
             return false;
         }
         var master = health.lastObservation(shard.master());

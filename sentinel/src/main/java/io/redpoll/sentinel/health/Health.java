@@ -183,8 +183,10 @@ public final class Health implements AutoCloseable {
     private void admit(ControlState state) {
         var known = new HashSet<String>();
         for (var shard : state.shards()) {
+            var target = state.aliasTarget(shard);
             for (var node : shard.nodes()) {
-                if (node.getPort() == 0) {
+                if (node.getPort() == 0
+                        || target.flatMap(other -> other.node(node.getId())).isPresent()) {
                     continue;
                 }
                 known.add(key(node));
