@@ -74,7 +74,7 @@ class SentinelGroupTest {
 
     @Test
     void sentinelWithADamagedLogSetsItAsideAndJoinsAgain() throws Exception {
-        sentinels.configure("shard-1");
+        sentinels.configure("*");
         var formerId = sentinels.get(0).group().selfAsPeer().id();
         sentinels.stop(0);
         try (var paths = Files.walk(sentinels.directory(0))) {
