@@ -38,6 +38,7 @@ final class ClusterDissolution {
     static final int NODES_MAX = 32;
 
     private static final int SECONDS_MAX = 60;
+    private static final int REPLY_BYTES_MAX = 1 << 10;
 
     /// The same on all nodes, so that two clusters do not dissolve each other.
     private static final Comparator<ClusterMap> SMALLER_FIRST = Comparator.<ClusterMap>comparingInt(
@@ -89,6 +90,7 @@ final class ClusterDissolution {
                 channels.add(peers.to(node).build());
                 calls.add(JoiningGrpc.newBlockingV2Stub(channels.getLast())
                         .withDeadlineAfter(SECONDS_MAX, TimeUnit.SECONDS)
+                        .withMaxInboundMessageSize(REPLY_BYTES_MAX)
                         .dissolve());
                 runStep(List.of(calls.getLast()), request.setStep(Step.LOCK).build());
             }
@@ -96,6 +98,20 @@ final class ClusterDissolution {
             runStep(calls, request.setStep(Step.LEAVE).build());
         } finally {
             channels.forEach(ManagedChannel::shutdownNow);
+            for (var call : calls) {
+                drain(call);
+            }
+        }
+    }
+
+    /// A blocking call frees its buffers and its timer only while it is read.
+    private static void drain(BlockingClientCall<?, ?> call) throws InterruptedException {
+        try {
+            while (call.read() != null) {
+                // Nobody needs the reply.
+            }
+        } catch (StatusException ended) {
+            // Expected, because its channel was shut down.
         }
     }
 

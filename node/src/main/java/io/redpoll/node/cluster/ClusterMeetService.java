@@ -82,6 +82,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX, true);
 
     private final MembershipLock membership = new MembershipLock();
+
+    /// One at a time, because each keeps a map and a connection to each of its nodes.
+    private final Semaphore dissolutions = new Semaphore(1);
+
     private final ServingState state;
     private final ControlLink control;
     private final SentinelHosting hosting;
@@ -128,7 +132,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// @return null on success, otherwise the reason of the failure
     @Nullable
     String meet(HostAndPort other) throws InterruptedException {
-        meetings.acquire();
+        if (!meetings.tryAcquire(JOIN_SECONDS_MAX, TimeUnit.SECONDS)) {
+            return "the node is busy with other CLUSTER MEET commands, try again";
+        }
         try {
             var remaining = new LinkedHashSet<>(List.of(other));
             var deadline = Deadline.after(JOIN_SECONDS_MAX, TimeUnit.SECONDS);
@@ -193,6 +199,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// @return null on success, otherwise the reason of the failure
     private @Nullable String dissolveOne(ManagedChannel channel, Set<HostAndPort> remaining)
             throws InterruptedException {
+        if (!dissolutions.tryAcquire()) {
+            throw MembershipLock.tryAgain("this node is merging with another cluster");
+        }
         try {
             var chosen = clusterToDissolve(status(channel));
             if (chosen == null) {
@@ -208,6 +217,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 throw failed.getStatus().asRuntimeException();
             }
             return PeerErrors.reason(failed);
+        } finally {
+            dissolutions.release();
         }
     }
 
