@@ -12,6 +12,9 @@ public final class BacklogLimits {
 
     private static final long BACKLOG_BYTES_MIN = 2 << 20;
 
+    /// Fits into the margin above the ceiling, where deletions still add to the lag.
+    private static final long EXHAUSTED_LAG_BYTES_MAX = 8 << 20;
+
     private final MemoryCeiling ceiling;
     private boolean wasNear;
     private long nearSinceNs;
@@ -29,7 +32,8 @@ public final class BacklogLimits {
 
     /// How far a replica may be behind; [Long#MAX_VALUE] if there is enough memory.
     public long lagBytesMax() {
-        return ceiling.isNear() ? ceiling.bytes() / 32 : Long.MAX_VALUE;
+        long bytes = ceiling.isNear() ? ceiling.bytes() / 32 : Long.MAX_VALUE;
+        return ceiling.isExhausted() ? Math.min(bytes, EXHAUSTED_LAG_BYTES_MAX) : bytes;
     }
 
     /// Whether memory has been short for so long that a single large record counts as lag, too. Called periodically,
