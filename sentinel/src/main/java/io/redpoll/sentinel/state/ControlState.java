@@ -33,7 +33,7 @@ public final class ControlState {
     private static final BinaryOperator<Shard> BETTER_INFORMED =
             BinaryOperator.maxBy(Comparator.comparingLong(Shard::epoch)
                     .thenComparingInt(Shard::strictReplicas)
-                    .thenComparing(shard -> !shard.replicas().isEmpty()));
+                    .thenComparingInt(shard -> shard.nodes().size()));
 
     private final ControlSnapshot snapshot;
     private final List<Shard> shards;
@@ -170,7 +170,17 @@ public final class ControlState {
     /// The shard that runs the elections for a monitored master; empty unless the given one is only an alias of it.
     public Optional<Shard> aliasTarget(Shard shard) {
         return Optional.ofNullable(monitoredOfNode.get(shard.master().getId()))
-                .filter(target -> shard.plain() && !target.name().equals(shard.name()));
+                .filter(target -> shard.plain() && !target.name().equals(shard.name()))
+                .filter(target -> hasCurrentEntryOfMaster(target, shard));
+    }
+
+    /// A shard may still list a node that has moved to another address or master.
+    private static boolean hasCurrentEntryOfMaster(Shard target, Shard alias) {
+        var master = alias.master();
+        return !alias.isUnrelated(target.entry().getReportedId())
+                && target.node(master.getId())
+                        .filter(node -> MonitoredChange.sameAddress(node, master))
+                        .isPresent();
     }
 
     /// Whether neither a shard nor any settings have this name.

@@ -194,7 +194,7 @@ record MonitoredChange(ControlSnapshot.Builder state) {
         return -1;
     }
 
-    private static boolean sameAddress(NodeEntry a, NodeEntry b) {
+    static boolean sameAddress(NodeEntry a, NodeEntry b) {
         return a.getHost().equals(b.getHost()) && a.getPort() == b.getPort();
     }
 }
