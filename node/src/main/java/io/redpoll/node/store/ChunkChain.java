@@ -332,7 +332,7 @@ final class ChunkChain {
     ///
     /// @param withPrevious whether to look at the previous neighbour instead of the next one
     void tidy(long chunk, boolean withPrevious) {
-        if (MemoryCeiling.PROCESS.isNear()) {
+        if (MemoryCeiling.PROCESS.isNear() || MemoryCeiling.PROCESS.isOverbooked()) {
             return; // a new block needs memory at once, while the old one may only leave a gap
         }
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
