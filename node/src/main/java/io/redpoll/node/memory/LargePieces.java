@@ -4,6 +4,7 @@ import io.redpoll.proto.bytes.ResidentPages;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Pieces too large to share a span. The pages of a freed piece are returned to the system at once. Its addresses are
 /// merged with adjacent free ones and can be used for pieces of any size.
@@ -23,14 +24,15 @@ final class LargePieces {
     /// The first addresses of the same ranges, by the largest size class that they can hold.
     private final TreeMap<Integer, TreeSet<Long>> addressesOfClass = new TreeMap<>();
 
-    private long reservedBytes;
+    private final AtomicLong reservedBytes = new AtomicLong();
 
     LargePieces(AddressSpace space) {
         this.space = space;
     }
 
-    synchronized long reservedBytes() {
-        return reservedBytes;
+    /// Takes no lock.
+    long reservedBytes() {
+        return reservedBytes.get();
     }
 
     /// Allocates a zeroed piece of this size class.
@@ -46,7 +48,7 @@ final class LargePieces {
 
     private synchronized long takeAddress(int sizeClass) {
         long bytes = pieceBytes(sizeClass);
-        reservedBytes += bytes;
+        reservedBytes.addAndGet(bytes);
         long highest = 0;
         for (var addresses : addressesOfClass.tailMap(sizeClass).values()) {
             highest = Math.max(highest, addresses.last());
@@ -64,7 +66,7 @@ final class LargePieces {
     synchronized void giveBack(long address, int sizeClass) {
         long bytes = pieceBytes(sizeClass);
         space.discard(address, bytes);
-        reservedBytes -= bytes;
+        reservedBytes.addAndGet(-bytes);
         long from = address;
         long to = address + bytes;
         var before = lengths.lowerEntry(address);

@@ -24,7 +24,7 @@ public final class Slab {
     private final LargePieces pieces;
     private final BlockList[] blocks = new BlockList[SizeClass.BLOCK_CLASSES];
     private final Set<SlabCache> caches = ConcurrentHashMap.newKeySet();
-    private final AtomicLong used = new AtomicLong();
+    private final AtomicLong usedInSpans = new AtomicLong();
     private final AtomicInteger phase = new AtomicInteger();
 
     /// Reserves addresses for many times the machine's memory, more than [LargePieces] can fragment.
@@ -51,12 +51,12 @@ public final class Slab {
 
     /// Bytes in use, including rounding. Cheap, and inexact by at most [SlabCache#UNREPORTED_BYTES_MAX] for each cache.
     public long used() {
-        return used.get();
+        return usedInSpans.get() + pieces.reservedBytes();
     }
 
     /// Like [#used()], exact if no thread is allocating.
     public long usedExactly() {
-        long sum = used.get();
+        long sum = used();
         for (var cache : caches) {
             sum += cache.unreportedBytes();
         }
@@ -66,6 +66,12 @@ public final class Slab {
     /// Bytes that the allocator has reserved from the operating system.
     public long reserved() {
         return spans.reservedBytes() + pieces.reservedBytes();
+    }
+
+    /// The [reserved][#reserved()] bytes that are not [in use][#used()]. Unlike the difference of two calls, this never
+    /// includes a large piece that is being allocated or freed.
+    public long wasted() {
+        return spans.reservedBytes() - usedInSpans.get();
     }
 
     /// Whether the 64 bytes at the address can be read without a fault: for prefetching without a lock, when the
@@ -121,7 +127,7 @@ public final class Slab {
     }
 
     void report(long bytes) {
-        used.addAndGet(bytes);
+        usedInSpans.addAndGet(bytes);
     }
 
     void forget(SlabCache cache) {

@@ -34,7 +34,7 @@ public final class SlabCache {
     /// If the system has no more, [the process ends][OutOfMemoryExit].
     public long allocate(long bytes) {
         int sizeClass = SizeClass.of(bytes);
-        long address = sizeClass >= SizeClass.BLOCK_CLASSES ? allocateLarge(sizeClass) : allocateBlock(sizeClass);
+        long address = sizeClass >= SizeClass.BLOCK_CLASSES ? slab.pieces().take(sizeClass) : allocateBlock(sizeClass);
         assert Memory.allocated(address, SizeClass.bytes(sizeClass));
         return address;
     }
@@ -55,11 +55,11 @@ public final class SlabCache {
     public void free(long address, long bytes) {
         int sizeClass = SizeClass.of(bytes);
         assert Memory.freed(address, SizeClass.bytes(sizeClass));
-        report(-SizeClass.bytes(sizeClass));
         if (sizeClass >= SizeClass.BLOCK_CLASSES) {
             slab.pieces().giveBack(address, sizeClass);
             return;
         }
+        report(-SizeClass.bytes(sizeClass));
         if (slab.phase() != quietPhase && freeIfLeaving(address, sizeClass)) {
             return;
         }
@@ -110,12 +110,6 @@ public final class SlabCache {
 
     long unreportedBytes() {
         return unreported;
-    }
-
-    private long allocateLarge(int sizeClass) {
-        long address = slab.pieces().take(sizeClass);
-        report(SizeClass.bytes(sizeClass));
-        return address;
     }
 
     private int fill(int sizeClass) {

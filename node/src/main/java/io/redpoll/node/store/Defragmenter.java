@@ -106,9 +106,9 @@ public final class Defragmenter implements AutoCloseable {
     /// Wakes the defragmenter's thread if too much memory is wasted. Called periodically by a thread that also runs
     /// other checks, because every additional thread that polls costs an idle process CPU time.
     public void wakeIfDue() {
+        wasteLeftBytes = Math.min(wasteLeftBytes, slab.wasted());
         keyspace.evictionLimit().countFreeSpace(wasteLeftBytes);
-        wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
-        boolean hasMoreWaste = wasteBytes() - wasteLeftBytes >= config.defrag().ignoreBytes();
+        boolean hasMoreWaste = slab.wasted() - wasteLeftBytes >= config.defrag().ignoreBytes();
         if (sleeps
                 && (hasMoreWaste || MemoryCeiling.PROCESS.isNear() || System.nanoTime() - sleepsUntilNs >= 0)
                 && isDue()) {
@@ -135,7 +135,7 @@ public final class Defragmenter implements AutoCloseable {
             loaded.reclaimer().awaitEnd();
         }
         // The first check takes no lock.
-        boolean isShort = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(wasteBytes());
+        boolean isShort = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.wasted());
         if (isShort || isMostlyWaste()) {
             compactAfterReplay(loaded);
         }
@@ -144,14 +144,14 @@ public final class Defragmenter implements AutoCloseable {
     /// For a process without a ceiling. Looks only at some calls, because that takes locks.
     private boolean isMostlyWaste() {
         return ThreadLocalRandom.current().nextInt(CALLS_FOR_A_CHECK) == 0
-                && wasteBytes() - replayWasteLeftBytes > Math.max(UNLIMITED_WASTE_BYTES_MAX, slab.used());
+                && slab.wasted() - replayWasteLeftBytes > Math.max(UNLIMITED_WASTE_BYTES_MAX, slab.used());
     }
 
     private synchronized void compactAfterReplay(Keyspace loaded) {
-        replayWasteLeftBytes = Math.min(replayWasteLeftBytes, wasteBytes());
+        replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wasted());
         if (hasNewWaste(replayWasteLeftBytes)) {
             round(loaded, true);
-            replayWasteLeftBytes = wasteBytes();
+            replayWasteLeftBytes = slab.wasted();
         }
     }
 
@@ -160,21 +160,21 @@ public final class Defragmenter implements AutoCloseable {
         var ceiling = MemoryCeiling.PROCESS;
         if (!ceiling.hasRoom(ceiling.bytes() / 4)
                 && hasNewWaste(wasteLeftBytes)
-                && (ceiling.isNear() || wasteBytes() > Math.max(ceiling.roomBytes(), slab.used() / 4))) {
+                && (ceiling.isNear() || slab.wasted() > Math.max(ceiling.roomBytes(), slab.used() / 4))) {
             compactNewWaste();
         }
     }
 
     private synchronized void compactNewWaste() {
-        wasteLeftBytes = Math.min(wasteLeftBytes, wasteBytes());
+        wasteLeftBytes = Math.min(wasteLeftBytes, slab.wasted());
         if (hasNewWaste(wasteLeftBytes)) {
             round();
-            wasteLeftBytes = wasteBytes();
+            wasteLeftBytes = slab.wasted();
         }
     }
 
     private boolean hasNewWaste(long leftBytes) {
-        return wasteBytes() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.used() / 32);
+        return slab.wasted() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.used() / 32);
     }
 
     private void run() {
@@ -188,16 +188,12 @@ public final class Defragmenter implements AutoCloseable {
                 while ((isDue() || (isForced && !closed)) && round()) {
                     periods = 1;
                 }
-                wasteLeftBytes = wasteBytes();
+                wasteLeftBytes = slab.wasted();
                 sleepsUntilNs = System.nanoTime() + PERIOD_NS * periods;
             }
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "Active defragmentation has failed and is off until a restart", e);
         }
-    }
-
-    private long wasteBytes() {
-        return slab.reserved() - slab.used();
     }
 
     private boolean isDue() {
@@ -207,7 +203,7 @@ public final class Defragmenter implements AutoCloseable {
     /// Whether the process has little memory left, or less than is wasted. Defragmentation then runs without pauses,
     /// whatever is configured, because writes would soon be refused.
     private boolean isUrgent() {
-        return MemoryCeiling.PROCESS.isNear() || !MemoryCeiling.PROCESS.hasRoom(wasteBytes());
+        return MemoryCeiling.PROCESS.isNear() || !MemoryCeiling.PROCESS.hasRoom(slab.wasted());
     }
 
     /// Empties some regions; returns whether that freed enough memory.

@@ -95,7 +95,7 @@ public final class EvictionLimit {
         lastingWasteBytes = wasteLeftBytes;
         long configured = config.maxmemoryBytes();
         countedBytes = isCache() && config.defrag().active() && configured >= FRAGMENTED_BYTES_MIN
-                ? Math.max(0, Math.max(0, slab.reserved() - Math.max(configured, slab.used())) - configured / 10)
+                ? Math.max(0, Math.min(slab.wasted(), slab.reserved() - configured) - configured / 10)
                 : 0;
     }
 }

@@ -8,6 +8,7 @@ import io.redpoll.proto.bytes.Memory;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -255,5 +256,20 @@ class SlabTest {
         assertFalse(slab.contains(0));
         assertFalse(slab.contains(-8));
         assertFalse(slab.contains(large - (1 << 20)));
+    }
+
+    @Test
+    void largePieceIsNeverCountedAsWaste() {
+        var changes = CompletableFuture.runAsync(() -> {
+            var cache = slab.cache();
+            for (int i = 0; i < 10_000; i++) {
+                cache.free(cache.allocate(1 << 20), 1 << 20);
+            }
+        });
+
+        while (!changes.isDone()) {
+            assertEquals(0, slab.wasted());
+        }
+        changes.join();
     }
 }
