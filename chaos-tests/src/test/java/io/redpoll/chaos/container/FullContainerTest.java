@@ -91,10 +91,10 @@ class FullContainerTest {
         }
     }
 
-    /// The first deletion makes seven of eight chunks one byte shorter, which moves them to a smaller size class. Their
-    /// gaps take the room that XADD has reserved for its record.
+    /// The first deletion makes seven of eight chunks one byte shorter, so that they fit a smaller size class. If they
+    /// moved there, their gaps would take the room that XADD has reserved for its record.
     @Test
-    void isNotKilledIfGapsTakeReservedMemory() throws IOException {
+    void isNotKilledIfManyChunksShrink() throws IOException {
         var fill = "local v = ('v'):rep(244) for k = ARGV[1] + 1, ARGV[1] + 50 do for i = 0, 127 do"
                 + " redis.call('XADD', 's', k .. '-*', 'f', (i < 127 or k % 8 == 0) and v or v:sub(19)) end"
                 + " redis.call('XCLAIM', 's', 'g', 'c', 0, k .. '-127', 'FORCE', 'JUSTID') end return 1";

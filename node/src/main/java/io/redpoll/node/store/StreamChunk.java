@@ -132,16 +132,18 @@ final class StreamChunk {
         Listpack.insert(chunk, Listpack.end(chunk), text);
     }
 
-    /// By how many bytes the chunk grows if these counts are written into the master entry.
-    static int growth(long chunk, long live, long deleted) {
-        long first = Listpack.first(chunk);
-        return Listpack.entryBytes(live)
-                - Listpack.bytesOf(first)
-                + Listpack.entryBytes(deleted)
-                - Listpack.bytesOf(Listpack.next(first));
+    /// The size of the chunk's block. Deletions do not change it, so they never need memory to move the chunk.
+    static int blockBytes(long chunk) {
+        return blockBytes(chunk, live(chunk) + deleted(chunk));
     }
 
-    /// Writes both counts into the master entry. The block must have [#growth(long, long, long)] free bytes.
+    /// The size of the chunk, with enough room for each of its two counts to reach `entries`.
+    static int blockBytes(long chunk, long entries) {
+        int countBytes = (int) (names(chunk) - Listpack.first(chunk));
+        return Listpack.bytes(chunk) - countBytes + 2 * Listpack.entryBytes(entries);
+    }
+
+    /// Writes both counts into the master entry. The block must have [room][#blockBytes(long, long)] for them.
     static void setCounts(long chunk, long live, long deleted) {
         long first = Listpack.first(chunk);
         long second = Listpack.next(first) - first;

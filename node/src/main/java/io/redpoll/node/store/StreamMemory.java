@@ -38,7 +38,7 @@ final class StreamMemory {
             bytes += CountedTree.bytes(chunks);
             var cursor = new TreeCursor();
             for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
-                bytes += SizeClass.round(Listpack.bytes(cursor.item()));
+                bytes += SizeClass.round(StreamChunk.blockBytes(cursor.item()));
             }
         }
         long groups = StreamRoot.groups(root);
@@ -66,7 +66,7 @@ final class StreamMemory {
             long chunks = StreamRoot.chunks(root);
             var cursor = new TreeCursor();
             for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
-                cache.free(cursor.item(), Listpack.bytes(cursor.item()));
+                cache.free(cursor.item(), StreamChunk.blockBytes(cursor.item()));
             }
             CountedTree.free(cache, chunks);
         }
@@ -120,7 +120,7 @@ final class StreamMemory {
         long copied = 0;
         var cursor = new TreeCursor();
         for (boolean is = cursor.first(chunks); is; is = cursor.next()) {
-            long chunk = copyBlock(cache, cursor.item(), Listpack.bytes(cursor.item()));
+            long chunk = copyBlock(cache, cursor.item(), StreamChunk.blockBytes(cursor.item()));
             copied = tree.insert(copied, cursor.first(), cursor.second(), chunk);
         }
         return copied;

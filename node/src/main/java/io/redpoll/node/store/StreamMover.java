@@ -69,7 +69,7 @@ final class StreamMover {
         chunks = tree.move(mover, chunks, rank);
         StreamRoot.setChunks(root, chunks);
         for (tree.atRank(chunks, rank, cursor); rank < tree.rankBehind(); rank++, cursor.next()) {
-            replaceItem(chunks, cursor.item(), mover.move(cursor.item(), Listpack.bytes(cursor.item())));
+            replaceItem(chunks, cursor.item(), mover.move(cursor.item(), StreamChunk.blockBytes(cursor.item())));
         }
     }
 

@@ -2,7 +2,6 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.IntFunction;
 
@@ -249,9 +248,7 @@ public final class Streams {
     /// Moves the chunk in the key's record to a block of its own.
     private void moveChunkOut() {
         long behind = StreamRoot.chunkBehind(root());
-        int bytes = Listpack.bytes(behind);
-        long block = cache.allocate(bytes);
-        Memory.copy(behind, block, bytes);
+        long block = StreamMemory.copyBlock(cache, behind, StreamChunk.blockBytes(behind));
         StreamRoot.setChunks(root(), tree.insert(0, StreamRoot.chunkMs(root()), StreamRoot.chunkSeq(root()), block));
         resizeRecord(0);
     }
@@ -266,12 +263,10 @@ public final class Streams {
         boolean isSame = StreamChunk.hasSameFields(chunk, words, from, pairs);
         long live = StreamChunk.live(chunk) + 1;
         long deleted = StreamChunk.deleted(chunk);
-        long growth = StreamChunk.growth(chunk, live, deleted);
-        growth += isSame
+        long entryBytes = isSame
                 ? StreamChunk.sameBytes(ms, seq, words, from, pairs)
                 : StreamChunk.ownBytes(ms, seq, words, from, pairs);
-        int before = Listpack.bytes(chunk);
-        resizeChunk(before, before + growth);
+        resizeChunk(StreamChunk.blockBytes(chunk, live + deleted) + entryBytes);
         StreamChunk.setCounts(chunk, live, deleted);
         if (isSame) {
             StreamChunk.appendSame(chunk, ms, seq, words, from, pairs);
@@ -309,13 +304,13 @@ public final class Streams {
     }
 
     /// Changes the size of the chunk's block and keeps its content, as far as it fits.
-    private void resizeChunk(long before, long bytes) {
+    private void resizeChunk(long bytes) {
         if (!StreamRoot.hasTree(root())) {
             resizeRecord(bytes);
             chunk = StreamRoot.chunkBehind(root());
             return;
         }
-        long resized = StreamMemory.resize(cache, chunk, before, bytes);
+        long resized = StreamMemory.resize(cache, chunk, StreamChunk.blockBytes(chunk), bytes);
         if (resized != chunk) {
             tree.replaceItem(StreamRoot.chunks(root()), chunkMs, chunkSeq, chunk, resized);
             chunk = resized;
@@ -328,23 +323,14 @@ public final class Streams {
         long live = StreamChunk.live(chunk) - count;
         if (live == 0) {
             removeChunk();
-            return;
-        }
-        long deleted = StreamChunk.deleted(chunk) + count;
-        int before = Listpack.bytes(chunk);
-        int growth = StreamChunk.growth(chunk, live, deleted);
-        if (growth > 0) {
-            resizeChunk(before, before + growth);
-        }
-        StreamChunk.setCounts(chunk, live, deleted);
-        if (growth < 0) {
-            resizeChunk(before, before + growth);
+        } else {
+            StreamChunk.setCounts(chunk, live, StreamChunk.deleted(chunk) + count);
         }
     }
 
     private void removeChunk() {
         if (StreamRoot.hasTree(root())) {
-            cache.free(chunk, Listpack.bytes(chunk));
+            cache.free(chunk, StreamChunk.blockBytes(chunk));
             StreamRoot.setChunks(
                     root(), tree.remove(StreamRoot.chunks(root()), chunkMs, chunkSeq, CountedTree.NO_ITEM));
         } else {

@@ -468,4 +468,22 @@ class StreamsTest {
     private void limits(int bytesMax, int entriesMax) {
         store.limits("stream-node-max-bytes", bytesMax, "stream-node-max-entries", entriesMax);
     }
+
+    /// The counts of a chunk change their width at 128. One of these sizes puts it at the end of its size class.
+    @Test
+    void deletionKeepsTheBlockOfAChunk() {
+        store.limits("stream-node-max-entries", 129);
+        for (int size = 0; size < 260; size++) {
+            var key = "s" + size;
+            for (int i = 1; i <= 130; i++) {
+                append(key, new StreamId(1, i), "f", i == 1 ? "x".repeat(size) : "");
+            }
+            long usedBytes = store.slab.usedExactly();
+
+            for (int i = 1; i <= 128; i++) {
+                assertTrue(delete(key, new StreamId(1, i)));
+                assertEquals(usedBytes, store.slab.usedExactly());
+            }
+        }
+    }
 }
