@@ -106,12 +106,8 @@ public final class Swap {
         return now != null && isLoading && !hasFailed && hasRoom(now.directory().get(), bytes);
     }
 
-    /// Maps a buffer for a running load until the arena is closed; null if there is no room, or no such load.
-    public @Nullable MemorySegment loadBuffer(long bytes, Arena arena) {
-        return isLoading ? buffer(bytes, arena) : null;
-    }
-
-    private @Nullable MemorySegment buffer(long bytes, Arena arena) {
+    /// Maps a buffer until the arena is closed; null if the disk has no room.
+    public @Nullable MemorySegment buffer(long bytes, Arena arena) {
         long address = mapTemporary(0, bytes);
         return address == SwapFile.FAILED
                 ? null
@@ -119,7 +115,7 @@ public final class Swap {
     }
 
     /// Whether this much new memory of the allocator belongs into a file. The caller must not hold the monitor of
-    /// [Spans] or [LargePieces], because measuring the process takes them.
+    /// [Spans], because measuring the process takes it.
     boolean isNeeded(long bytes) {
         var now = settings;
         if (now == null) {

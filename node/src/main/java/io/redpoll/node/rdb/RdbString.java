@@ -42,11 +42,11 @@ public final class RdbString implements AutoCloseable {
 
     /// Like [#room(int)], for a string that does not fit into the memory limit.
     ///
-    /// @throws RdbException if the node is not loading its files, or the disk has no room
+    /// @throws RdbException if the disk has no room
     Slice roomInSwap(int length) throws RdbException {
         close();
         swapped = Arena.ofShared();
-        var memory = Swap.PROCESS.loadBuffer(length, swapped);
+        var memory = Swap.PROCESS.buffer(length, swapped);
         if (memory == null) {
             throw new RdbException("a compressed string does not fit into the memory limit of the process");
         }

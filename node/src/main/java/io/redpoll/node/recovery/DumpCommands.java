@@ -231,7 +231,8 @@ public final class DumpCommands implements Family {
         try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES)) {
             reader.value(value);
         } catch (RdbException e) {
-            throw new AssertionError("the value was readable before, but not the second time", e);
+            call.keys().delete(key); // a part of the value may be too large to be copied to the journal
+            throw new IllegalStateException("neither the memory nor the disk has room for the value any more", e);
         }
         value.end();
         if (isRelative) {
