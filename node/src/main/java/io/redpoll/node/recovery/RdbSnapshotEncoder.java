@@ -11,6 +11,7 @@ import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Strings;
+import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.bytes.NativeBytes;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
@@ -101,8 +102,8 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
         /// Appends the positions of the strings and their number to the bytes, because they could fill the heap.
         private void enqueue(RdbWriter.Piece piece) {
-            var bytes = piece.bytes;
-            bytes.capacity(bytes.writerIndex() + (piece.strings.length + 1) * Integer.BYTES);
+            int capacity = piece.bytes.writerIndex() + (piece.strings.length + 1) * Integer.BYTES;
+            var bytes = GrowingBuffers.resize(piece.bytes, capacity);
             for (int number : piece.strings) {
                 bytes.writeInt(number);
             }

@@ -39,7 +39,7 @@ public final class GrowingBuffers {
             return buffer;
         }
         BufferTooLongException.check(needed);
-        return enlarge(buffer, (int) (buffer.capacity() + growthBytes(buffer, bytes)));
+        return resize(buffer, (int) (buffer.capacity() + growthBytes(buffer, bytes)));
     }
 
     /// The capacity that [#makeRoom(ByteBuf, long)] would add.
@@ -53,7 +53,8 @@ public final class GrowingBuffers {
         return Math.clamp(preferred, needed, needed + SPARE_BYTES_MAX) - buffer.capacity();
     }
 
-    private static ByteBuf enlarge(ByteBuf buffer, int capacity) {
+    /// Like [#makeRoom(ByteBuf, long)], with an exact capacity of at least the writer index.
+    public static ByteBuf resize(ByteBuf buffer, int capacity) {
         if (capacity <= buffer.maxCapacity()) {
             MemoryCeiling.poll();
             int before = buffer.capacity();
