@@ -161,7 +161,11 @@ public final class ControlState {
 
     /// The shard that decides about a node, which may be monitored under several names.
     public Optional<Shard> shardOf(String nodeId) {
-        return Optional.ofNullable(monitoredOfNode.get(nodeId))
+        return shards.stream()
+                .filter(shard -> shard.master().getId().equals(nodeId))
+                .findFirst()
+                .map(shard -> aliasTarget(shard).orElse(shard))
+                .or(() -> Optional.ofNullable(monitoredOfNode.get(nodeId)))
                 .or(() -> shards.stream()
                         .filter(shard -> shard.node(nodeId).isPresent())
                         .findFirst());
