@@ -155,13 +155,15 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void endLease(EndLeaseRequest request, StreamObserver<LeaseEnded> reply) {
-        member.leaseTerms(LeaseTerms.getDefaultInstance());
+        if (control == null) { // SENTINEL REMOVE says nothing about the lease of a cluster
+            member.leaseTerms(LeaseTerms.getDefaultInstance());
+        }
         answer(reply, LeaseEnded::getDefaultInstance);
     }
 
     @Override
     public void promise(PromiseRequest request, StreamObserver<PromiseReply> reply) {
-        answer(reply, () -> member.promise(request));
+        answerForShard(request.getShardId(), reply, () -> member.promise(request));
     }
 
     @Override
@@ -179,7 +181,8 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void follow(FollowRequest request, StreamObserver<FollowReply> reply) {
-        answer(
+        answerForShard(
+                request.getShardId(),
                 reply,
                 () -> HostAndPort.isValid(request.getLeaderHost(), request.getLeaderPort())
                                 && (request.getLeaderId().isEmpty() || Ids.isValid(request.getLeaderId()))
@@ -217,6 +220,17 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
 
     private interface Answer<R> {
         R get() throws IOException;
+    }
+
+    /// A request without a shard id comes from `sentinel monitor`, which would compete with the node's cluster.
+    private <R> void answerForShard(String shardId, StreamObserver<R> to, Answer<R> answer) {
+        if (control != null && shardId.isEmpty()) {
+            to.onError(Status.FAILED_PRECONDITION
+                    .withDescription("this node is in cluster mode")
+                    .asRuntimeException());
+        } else {
+            answer(to, answer);
+        }
     }
 
     private static <R> void answer(StreamObserver<R> to, Answer<R> answer) {

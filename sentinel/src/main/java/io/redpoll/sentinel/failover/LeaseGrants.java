@@ -136,7 +136,11 @@ final class LeaseGrants implements Leases {
     }
 
     private boolean couldFailOver(Shard shard) {
-        return group.leads() && group.state().shard(shard.name()).isPresent() && !isAlias(shard) && hasQuorum(shard);
+        return group.leads()
+                && group.state().shard(shard.name()).isPresent()
+                && !isAlias(shard)
+                && !health.isMonitoredClusterNode(shard)
+                && hasQuorum(shard);
     }
 
     private boolean isAlias(Shard shard) {

@@ -215,8 +215,7 @@ final class ReplicaDiscovery {
 
     /// Elections for `sentinel monitor` would compete with those of the node's cluster.
     private Optional<String> clusterRefusal(Shard shard) {
-        var last = health.lastObservation(shard.master());
-        return shard.master().getId().isEmpty() && last != null && last.status().getClusterEnabled()
+        return health.isMonitoredClusterNode(shard)
                 ? refusal(shard.master(), "it is in cluster mode, which needs no sentinel monitor")
                 : Optional.empty();
     }

@@ -71,7 +71,7 @@ public final class ShardSupervisors {
             Function<Shard, Authority> authority,
             MonotonicClock clock,
             String ownId) {
-        this.authority = authority;
+        this.authority = shard -> health.isMonitoredClusterNode(shard) ? Authority.NONE : authority.apply(shard);
         this.group = group;
         this.channels = channels;
         this.health = health;

@@ -333,6 +333,12 @@ public final class Health implements AutoCloseable {
         return watched == null ? null : watched.observation();
     }
 
+    /// Whether `sentinel monitor` names a master in cluster mode, about which only its cluster may decide.
+    public boolean isMonitoredClusterNode(Shard shard) {
+        var last = shard.plain() ? lastObservation(shard.master()) : null;
+        return last != null && last.status().getClusterEnabled();
+    }
+
     /// Why a node does not let this sentinel change its role, with the directive to change; empty if it does.
     public String refusal(NodeEntry node) {
         var watched = nodes.get(key(node));
