@@ -130,6 +130,19 @@ class MonitoredMasterTest {
     }
 
     @Test
+    void masterThatBecomesAClusterNodeGetsNoLeaseTerms() throws Exception {
+        monitorMasterWithReplica();
+        Await.until("the master needs a lease", () -> master.terms.getSuccessorsCount() == 1);
+
+        master.isClusterEnabled = true;
+
+        var leases = sentinels.get(sentinels.leading()).supervisors().leases();
+        Await.until(
+                "no terms",
+                () -> leases.terms(sentinels.shard("mymaster"), master.id()).isEmpty());
+    }
+
+    @Test
     void settingsOfAnUnknownMasterAreRefused() throws IOException {
         var settings = Configure.newBuilder()
                 .setName("removed")

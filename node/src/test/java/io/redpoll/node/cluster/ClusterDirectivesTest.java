@@ -1,11 +1,14 @@
 package io.redpoll.node.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.StatusRuntimeException;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.bus.FakeControl;
 import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.testing.Await;
@@ -44,6 +47,26 @@ class ClusterDirectivesTest {
                         100, shard.status(StatusRequest.getDefaultInstance()).getReplicaPriority());
                 assertEquals("+OK", client.ask("CONFIG SET cluster-replica-no-failover yes"));
                 assertEquals(0, shard.status(StatusRequest.getDefaultInstance()).getReplicaPriority());
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    @Test
+    void clusterModeRefusesTheElectionsOfSentinelMonitor() throws IOException {
+        try (var node = TestServers.start("--cluster-enabled", "yes")) {
+            var channel = PeerChannels.anonymous().to("127.0.0.1", node.port()).build();
+            try {
+                var shard = ShardGrpc.newBlockingStub(channel);
+                var request = PromiseRequest.newBuilder()
+                        .setEpoch(5)
+                        .setCoordinator("sentinel")
+                        .build();
+
+                var refusal = assertThrows(StatusRuntimeException.class, () -> shard.promise(request));
+
+                assertEquals("this node is in cluster mode", refusal.getStatus().getDescription());
             } finally {
                 channel.shutdownNow();
             }

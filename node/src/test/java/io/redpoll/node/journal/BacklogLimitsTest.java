@@ -93,4 +93,12 @@ class BacklogLimitsTest {
             assertEquals(journal.end(), file.end());
         }
     }
+
+    @Test
+    void lagFitsIntoTheMarginAboveALargeCeiling() {
+        long limitBytes = 16L << 30;
+        var full = new MemoryCeiling(limitBytes, () -> limitBytes, () -> 0);
+
+        assertTrue(new BacklogLimits(full).lagBytesMax() < limitBytes - full.bytes());
+    }
 }

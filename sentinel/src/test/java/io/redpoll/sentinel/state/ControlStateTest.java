@@ -18,6 +18,7 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.CreateCluster;
 import io.redpoll.proto.rpc.ForgetNode;
+import io.redpoll.proto.rpc.IdentifyShard;
 import io.redpoll.proto.rpc.Learn;
 import io.redpoll.proto.rpc.Locate;
 import io.redpoll.proto.rpc.MarkNode;
@@ -32,6 +33,7 @@ import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.SlotRange;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ControlStateTest {
@@ -389,6 +391,42 @@ class ControlStateTest {
                 List.of(id(9)),
                 shard().replicas().stream().map(NodeEntry::getId).toList());
         assertEquals(2, shard().nodes().size());
+    }
+
+    @Test
+    void nameThatKnowsMoreReplicasDecidesForItsAlias() {
+        monitorNode("alias", 7, 6379);
+        monitorNode("mymaster", 7, 6379);
+        accept(learn("mymaster", 8, 6380));
+
+        assertEquals(Optional.of(shard()), state.shard("alias").flatMap(state::aliasTarget));
+        assertEquals(Optional.of(shard()), state.shardOf(id(7)));
+    }
+
+    @Test
+    void formerAddressOfAMasterMakesNoAlias() {
+        monitorNode("former", 7, 6379);
+        accept(learn("former", 8, 6380));
+        monitorNode("mymaster", 8, 6381);
+
+        assertEquals(Optional.empty(), state.aliasTarget(shard()));
+        assertEquals(Optional.of(shard()), state.shardOf(id(8)));
+    }
+
+    @Test
+    void formerShardOfAMasterMakesNoAlias() {
+        monitorNode("former", 7, 6379);
+        accept(learn("former", 8, 6380));
+        monitorNode("mymaster", 8, 6380);
+        accept(ControlEntry.newBuilder()
+                .setIdentify(IdentifyShard.newBuilder().setShard("mymaster").setId(id(9))));
+
+        assertEquals(Optional.empty(), state.aliasTarget(shard()));
+    }
+
+    private void monitorNode(String name, int node, int port) {
+        accept(ControlEntry.newBuilder().setMonitor(monitor(name, port)));
+        accept(learn(name, node, port));
     }
 
     private Shard shard() {
