@@ -45,6 +45,9 @@ public final class UserChanges {
 
     private static final long RETRY_SECONDS = 1;
 
+    /// The heap memory of a string in a list, without its characters.
+    private static final long LINE_BYTES = 56;
+
     private final Users users;
     private final @Nullable AclFile file;
     private final Sessions sessions;
@@ -113,7 +116,7 @@ public final class UserChanges {
     /// ACL SETUSER.
     void set(Call call, String name, List<String> rules, CommandTable table) {
         if (cluster.isMember()) {
-            propose(call, () -> setInCluster(name, rules, table), RespWriter::ok);
+            propose(call, 0, () -> setInCluster(name, rules, table), RespWriter::ok);
             return;
         }
         var user = users.set(name, rules, table);
@@ -129,7 +132,7 @@ public final class UserChanges {
         }
         if (cluster.isMember()) {
             var removed = new AtomicInteger();
-            propose(call, () -> removeInCluster(names, removed, table), reply -> reply.integer(removed.get()));
+            propose(call, 0, () -> removeInCluster(names, removed, table), reply -> reply.integer(removed.get()));
             return;
         }
         var removed = users.remove(names);
@@ -146,7 +149,10 @@ public final class UserChanges {
         try {
             if (cluster.isMember()) {
                 var checked = users.checkedLines(lines, table);
-                propose(call, () -> loadInCluster(checked, table), RespWriter::ok);
+                long fileBytes = checked.stream()
+                        .mapToLong(line -> LINE_BYTES + line.length())
+                        .sum();
+                propose(call, 2 * fileBytes, () -> loadInCluster(checked, table), RespWriter::ok);
                 return;
             }
             replaceAll(lines, table, call.session());
@@ -182,13 +188,16 @@ public final class UserChanges {
         }
     }
 
+    /// @param addedBytes the heap memory of the change and its proposal, besides the arguments and the present users
     private void propose(
-            Call call, Supplier<CompletableFuture<@Nullable String>> change, Consumer<RespWriter> success) {
+            Call call,
+            long addedBytes,
+            Supplier<CompletableFuture<@Nullable String>> change,
+            Consumer<RespWriter> success) {
         if (!call.mayWait()) {
             throw CommandException.error("The users of a cluster cannot be changed in a transaction");
         }
-        PendingOutcome.await(
-                call, users.bytes(), () -> inTurn(change), success); // a proposal has the text of all users
+        PendingOutcome.await(call, users.bytes() + addedBytes, () -> inTurn(change), success);
     }
 
     /// Runs a change after the earlier ones of this node, because only one of several concurrent proposals can win.
