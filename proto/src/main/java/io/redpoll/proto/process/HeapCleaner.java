@@ -1,5 +1,6 @@
 package io.redpoll.proto.process;
 
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /// Starts a full garbage collection when the heap has much more garbage than live objects.
@@ -40,8 +41,9 @@ public final class HeapCleaner {
     private void run() {
         try {
             while (true) {
-                for (long waitedMs = 0; waitedMs < PERIOD_MS; ) {
-                    waitedMs += pause();
+                long dueAtNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PERIOD_MS);
+                while (System.nanoTime() - dueAtNs < 0) {
+                    collectIfShortAndPause();
                 }
                 collectIfDue();
             }
@@ -50,15 +52,15 @@ public final class HeapCleaner {
         }
     }
 
-    /// Collects if memory is short, and then sleeps; returns for how many milliseconds.
-    private long pause() throws InterruptedException {
-        long pauseMs = MemoryCeiling.LIMIT_BYTES == 0 ? PERIOD_MS : LIMITED_PERIOD_MS;
-        if (MemoryCeiling.missingHeapBytes() > 0) {
+    private void collectIfShortAndPause() throws InterruptedException {
+        boolean isShort = MemoryCeiling.missingHeapBytes() > 0;
+        if (isShort) {
             collectIfAbove(MeasuredHeap.usedBytesMax());
-            pauseMs = SHORT_PERIOD_MS;
         }
-        Thread.sleep(pauseMs);
-        return pauseMs;
+        Thread.sleep(MemoryCeiling.LIMIT_BYTES == 0 ? PERIOD_MS : SHORT_PERIOD_MS);
+        if (!isShort) {
+            MemoryCeiling.PROCESS.awaitMissingHeap(LIMITED_PERIOD_MS);
+        }
     }
 
     void collectIfDue() {

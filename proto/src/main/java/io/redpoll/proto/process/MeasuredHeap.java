@@ -64,7 +64,8 @@ public final class MeasuredHeap {
 
     /// Whether the heap can take this many more bytes for a moment, although nobody is charged for them.
     public static boolean allowsTemporary(long newBytes) {
-        long bytesMax = EXHAUSTED_BYTES - newBytes;
+        long fittingBytes = HEAP_BYTES + MISSING_BYTES_MAX - MemoryCeiling.missingHeapBytes();
+        long bytesMax = Math.min(EXHAUSTED_BYTES, fittingBytes) - newBytes;
         return usedBytes() <= bytesMax || SAMPLES.usesAtMost(bytesMax - FREED_BYTES_MIN);
     }
 

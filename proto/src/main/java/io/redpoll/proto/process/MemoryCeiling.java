@@ -1,6 +1,7 @@
 package io.redpoll.proto.process;
 
 import io.redpoll.proto.time.MonotonicClock;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -51,6 +52,7 @@ public final class MemoryCeiling {
     private final LongSupplier usedBytes;
     private final BooleanSupplier trim;
     private final MonotonicClock clock;
+    private final Semaphore heapShortage = new Semaphore(0);
     private LongSupplier limitBytes;
     private long promisedBytes;
     private long leastBytesSinceTrim;
@@ -118,6 +120,11 @@ public final class MemoryCeiling {
         // Reservations may be filled already. So they keep the heap from growing, but do not make it shrink.
         long takenBytes = Math.min(PROCESS.reservedHeapBytes, lentBytes - PROCESS.unreservedBytes());
         return Math.max(0, Math.max(lentBytes - roomBytes, takenBytes));
+    }
+
+    /// Waits until a measurement finds that [heap may be missing][#missingHeapBytes()]; false after the timeout.
+    boolean awaitMissingHeap(long timeoutMs) throws InterruptedException {
+        return heapShortage.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
     /// Lets a container's process measure and trim itself in time. Code that allocates and frees buffers without a
@@ -235,8 +242,12 @@ public final class MemoryCeiling {
         long room = ceiling == 0 ? UNLIMITED : ceiling - trimmedBytes(ceiling) - promisedBytes;
         roomBytes = room;
         bytes = ceiling;
-        long fillNs = (room - withSpare(reservedBytes.get())) / FILLED_BYTES_PER_NS / cores;
+        long unreserved = room - withSpare(reservedBytes.get());
+        long fillNs = unreserved / FILLED_BYTES_PER_NS / cores;
         validUntilNs = clock.nowNs() + Math.clamp(fillNs, INTERVAL_NS_MIN, INTERVAL_NS_MAX);
+        if (unreserved < COMMITTED.lentHeapBytes() && heapShortage.availablePermits() == 0) {
+            heapShortage.release();
+        }
         return room;
     }
 

@@ -28,6 +28,17 @@ class MemoryCeilingTest {
     }
 
     @Test
+    void shortageWakesTheHeapCleaner() throws InterruptedException {
+        assertTrue(ceiling.tryReserve(MIB));
+        assertFalse(ceiling.awaitMissingHeap(0));
+
+        usedBytes = ceiling.bytes();
+
+        assertFalse(ceiling.hasRoom(MIB));
+        assertTrue(ceiling.awaitMissingHeap(0));
+    }
+
+    @Test
     void reservationsLeaveRoomForTheJvm() {
         usedBytes = ceiling.bytes() - 80 * MIB;
 
