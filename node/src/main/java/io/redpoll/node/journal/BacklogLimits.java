@@ -32,7 +32,11 @@ public final class BacklogLimits {
 
     /// How far a replica may be behind; [Long#MAX_VALUE] if there is enough memory.
     public long lagBytesMax() {
-        long bytes = ceiling.isNear() ? ceiling.bytes() / 32 : Long.MAX_VALUE;
+        return lowerIfExhausted(ceiling.isNear() ? ceiling.bytes() / 32 : Long.MAX_VALUE);
+    }
+
+    /// Fits the allowed lag of a replica or of the append-only file into the margin, if only that is left.
+    long lowerIfExhausted(long bytes) {
         return ceiling.isExhausted() ? Math.min(bytes, EXHAUSTED_LAG_BYTES_MAX) : bytes;
     }
 

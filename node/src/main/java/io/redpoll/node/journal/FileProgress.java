@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 ///
 /// The journal and the thread that writes the file report to it. Thread-safe.
 public final class FileProgress {
-    /// How far the file may lag before writes pause. They resume at half this lag. See [#isCongested()].
+    /// How far the file may lag before [writes pause][#isCongested()], if memory allows. They resume at half of it.
     public static final long LAG_BYTES_MAX = ProcessMemoryLimit.ofProcess().bufferBytes(64L << 20, 4);
 
     /// More than any lag.
@@ -20,6 +20,7 @@ public final class FileProgress {
     private static final long NO_FILE = -1;
 
     private final LongSupplier journalEnd;
+    private final BacklogLimits limits;
     private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
     private Runnable onCongestion = () -> {};
 
@@ -38,7 +39,8 @@ public final class FileProgress {
     private long snapshotBytes;
 
     /// @param journalEnd the position at which the next record will begin
-    FileProgress(LongSupplier journalEnd) {
+    FileProgress(LongSupplier journalEnd, BacklogLimits limits) {
+        this.limits = limits;
         this.journalEnd = journalEnd;
     }
 
@@ -185,7 +187,8 @@ public final class FileProgress {
     private void updateCongestion() {
         long lag = unwrittenBytes();
         boolean before = congested;
-        congested = lag > (before ? LAG_BYTES_MAX / 2 : LAG_BYTES_MAX);
+        long lagMax = limits.lowerIfExhausted(LAG_BYTES_MAX);
+        congested = lag > (before ? lagMax / 2 : lagMax);
         if (congested != before) {
             onCongestion.run();
         }

@@ -65,7 +65,7 @@ public final class Journal implements AutoCloseable {
     private final ChunkMemory memory = new ChunkMemory();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition moved = lock.newCondition();
-    private final FileProgress file = new FileProgress(this::end);
+    private final FileProgress file;
 
     private volatile Chunk current;
     private volatile boolean active;
@@ -111,6 +111,7 @@ public final class Journal implements AutoCloseable {
 
     Journal(JournalConfig config, int chunkBytes, MemoryCeiling ceiling) {
         this.limits = new BacklogLimits(ceiling);
+        this.file = new FileProgress(this::end, limits);
         this.config = config;
         this.chunkBytes = chunkBytes;
         first = newChunk(chunkBytes);

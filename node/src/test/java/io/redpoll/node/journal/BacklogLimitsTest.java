@@ -101,4 +101,17 @@ class BacklogLimitsTest {
 
         assertTrue(new BacklogLimits(full).lagBytesMax() < limitBytes - full.bytes());
     }
+
+    @Test
+    void writesPauseForTheFileSoonerAboveTheCeiling() {
+        var file = journal.file();
+        file.writtenTo(0, file.generation());
+        file.chunkAdded(10 * MIB);
+        assertFalse(file.isCongested());
+
+        otherBytes = ceiling.bytes() + 10 * MIB;
+        file.chunkAdded(11 * MIB);
+
+        assertTrue(file.isCongested());
+    }
 }
