@@ -50,6 +50,9 @@ public final class ClientBudget {
     /// How much the buffers of all clients may grow between two checks.
     private static final int UNCHECKED_BYTES_MAX = 1 << 20;
 
+    /// The kernel's objects for this many connections fit into the margin above the ceiling.
+    private static final int EXHAUSTED_CONNECTIONS_MAX = 1_000;
+
     /// Such a reply is checked only if it stays in the buffers: see [#buffersGrew(Session, long)].
     private static final int SHORT_REPLY_BYTES_MAX = 16 << 10;
 
@@ -184,9 +187,10 @@ public final class ClientBudget {
         return heap.usedBytes() > limits.clientHeapMax() / 2;
     }
 
-    /// Whether the heap really has room for another connection.
+    /// Whether the process and its heap really have room for another connection.
     public boolean hasRoomForConnection() {
-        return MeasuredHeap.allowsGrowth(heap.usedBytes() + SESSION_BYTES, SESSION_BYTES);
+        return (sessions.count() < EXHAUSTED_CONNECTIONS_MAX || !MemoryCeiling.PROCESS.isExhausted())
+                && MeasuredHeap.allowsGrowth(heap.usedBytes() + SESSION_BYTES, SESSION_BYTES);
     }
 
     /// Counts heap memory that cannot be refused: a connection, or messages in a [Mailbox]. Above the limit, the

@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 final class CommittedMemory implements LongSupplier {
     private static final long GROWTH_BYTES_MIN = 40L << 20;
 
+    /// Up to this size of the heap, the margin of the ceiling has room for the collector.
+    private static final long SMALL_HEAP_BYTES_MAX = 128L << 20;
+
     private final KernelCounters status = new KernelCounters("/proc/self/status");
     private final @Nullable KernelCounters cgroup;
     private final long heapBytesMax;
@@ -37,6 +40,7 @@ final class CommittedMemory implements LongSupplier {
         lentHeapBytes = Math.max(0, heapBytesMax - residentHeapBytes - growthBytesMax);
         return anonymousBytes()
                 + kernelBytes()
+                + collectorBytes()
                 + socketBytes
                 + Math.clamp(heapBytesMax - residentHeapBytes, 0, growthBytesMax);
     }
@@ -55,6 +59,12 @@ final class CommittedMemory implements LongSupplier {
     /// this is an estimate: they take 1.5 KB for each connection, which is charged twice as much on the heap.
     private static long kernelBytes() {
         return HeapBudget.CLIENTS.usedBytes() / 2;
+    }
+
+    /// A full collection needs memory outside the heap, and no thread can measure the process meanwhile. It took
+    /// 35 MiB for a heap of 448 MB in which scripts kept many small objects with hash codes.
+    private long collectorBytes() {
+        return Math.max(0, heapBytesMax - SMALL_HEAP_BYTES_MAX) / 8;
     }
 
     private long anonymousBytes() {
