@@ -127,6 +127,7 @@ public final class SlotOwnership {
         if (move == null || own == null || !slots.isMaster() || state.is(ServingState.FOLLOWER)) {
             return refusal("The owner of hash slot " + slot + " has changed, try again");
         }
+        long epoch = own.getEpoch(); // so that a waiting thread does not keep the shard
         var obstacle = markIfEmpty(move);
         if (obstacle != null) {
             if (!wasMoving) {
@@ -136,7 +137,7 @@ public final class SlotOwnership {
         }
         return propose(change(slot, Action.OWN)
                 .setTargetId(target)
-                .setEmptyInEpoch(own.getEpoch())
+                .setEmptyInEpoch(epoch)
                 .setMoveBegan(move.getBegan()));
     }
 

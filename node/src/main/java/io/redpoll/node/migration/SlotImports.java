@@ -203,6 +203,7 @@ public final class SlotImports implements AutoCloseable {
             if (owner == null) {
                 return "the slots have no master";
             }
+            var self = slots.self(); // so that a waiting thread does not keep the map
             try {
                 var progress = ask(owner).progress(request().build());
                 if (progress.getState() == MigrationProgress.State.ACTIVE
@@ -212,7 +213,7 @@ public final class SlotImports implements AutoCloseable {
                 var refusal = ask(owner)
                         .move(MoveSlotsRequest.newBuilder()
                                 .setName(wanted.name)
-                                .setTargetId(slots.self())
+                                .setTargetId(self)
                                 .addAllSlots(SlotRanges.ranges(left))
                                 .build())
                         .getRefusal();

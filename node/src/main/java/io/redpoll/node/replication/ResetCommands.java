@@ -23,11 +23,16 @@ import io.redpoll.proto.rpc.Proposal;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// CLUSTER RESET, by which a node leaves its cluster.
 public final class ResetCommands implements Family {
+    private static final int TURN_SECONDS_MAX = 10;
+
+    private final ReentrantLock leaving = new ReentrantLock(true);
     private final ShardMember member;
     private final @Nullable ControlLink control;
     private final Function<String, @Nullable String> deleteOldCopies;
@@ -70,16 +75,7 @@ public final class ResetCommands implements Family {
 
     private @Nullable String reset(ControlLink link) {
         try {
-            var keysLeft = refusalForKeys();
-            if (keysLeft != null) {
-                return keysLeft;
-            }
-            var refusal = leaveMap(link);
-            var slots = member.data().state().slots();
-            // Another client may have just removed this node by CLUSTER FORGET.
-            if (refusal == null || slots.node(slots.self()) == null) {
-                refusal = member.leaveShard();
-            }
+            var refusal = leave(link);
             // The link to the sentinels stays open: until this node joins another cluster, it redirects clients that
             // still ask it for keys.
             return refusal == null ? link.awaitSentinelReplacement() : refusal;
@@ -90,6 +86,25 @@ public final class ResetCommands implements Family {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return "interrupted";
+        }
+    }
+
+    /// Runs one reset at a time, because each keeps a version of the map while it waits for the sentinels.
+    private @Nullable String leave(ControlLink link) throws IOException, InterruptedException {
+        if (!leaving.tryLock(TURN_SECONDS_MAX, TimeUnit.SECONDS)) {
+            return "another CLUSTER RESET is in progress";
+        }
+        try {
+            var keysLeft = refusalForKeys();
+            if (keysLeft != null) {
+                return keysLeft;
+            }
+            var refusal = leaveMap(link);
+            var slots = member.data().state().slots();
+            // Another client may have just removed this node by CLUSTER FORGET.
+            return refusal == null || slots.node(slots.self()) == null ? member.leaveShard() : refusal;
+        } finally {
+            leaving.unlock();
         }
     }
 
