@@ -174,7 +174,7 @@ final class ClusterParts implements AutoCloseable {
         return new UserChanges.Cluster() {
             @Override
             public boolean isMember() {
-                return state.slots().node(state.slots().self()) != null;
+                return control.isMember();
             }
 
             @Override

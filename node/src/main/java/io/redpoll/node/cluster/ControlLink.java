@@ -222,7 +222,7 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// Whether this node is in a cluster: its map has this node, and is not a draft.
-    boolean isMember() {
+    public boolean isMember() {
         var slots = state.slots();
         return slots.version() > 0 && slots.node(self.getId()) != null;
     }

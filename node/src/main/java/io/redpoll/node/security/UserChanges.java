@@ -81,7 +81,7 @@ public final class UserChanges {
             }
         };
 
-        /// Whether the cluster map contains this node.
+        /// Whether the cluster map contains this node, and is not a draft.
         boolean isMember();
 
         /// Asks the sentinels for a change.
