@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import io.redpoll.proto.bytes.LosslessUtf8;
 import io.redpoll.proto.file.DurableFile;
 import io.redpoll.proto.file.PrivateFiles;
 import java.io.BufferedOutputStream;

@@ -18,6 +18,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.Config.Assignment;
 import io.redpoll.node.config.ConfigException;
+import io.redpoll.proto.bytes.LosslessUtf8;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.TreeMap;
@@ -67,7 +68,7 @@ public final class ConfigCommands implements Family {
         call.reply().map(found.size());
         found.forEach((name, value) -> {
             call.reply().bulk(name);
-            call.reply().bulk(value);
+            call.reply().bulk(LosslessUtf8.encode(value));
         });
     }
 
@@ -85,10 +86,13 @@ public final class ConfigCommands implements Family {
         call.requireShort(2);
         var assignments = new ArrayList<Assignment>();
         for (int i = 2; i < call.count(); i += 2) {
-            if (Config.isSecret(call.at(i).toString())) {
+            var name = call.at(i).toString();
+            var value = call.at(i + 1).toString();
+            if (Config.isSecret(name)) {
                 call.secret(i + 1);
+                value = LosslessUtf8.decode(call.at(i + 1).toBytes()); // a password may have any bytes
             }
-            assignments.add(new Assignment(call.at(i).toString(), call.at(i + 1).toString()));
+            assignments.add(new Assignment(name, value));
         }
         if (assignments.stream().anyMatch(assignment -> Ascii.equalsIgnoreCase(assignment.name(), "appendonly"))) {
             call.expect(Long.MAX_VALUE); // it waits for the disk

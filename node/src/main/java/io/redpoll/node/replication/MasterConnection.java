@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.bytes.LosslessUtf8;
 import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.net.OutgoingSocket;
 import io.redpoll.proto.resp.SnapshotTransfer;
@@ -69,7 +70,7 @@ final class MasterConnection implements AutoCloseable {
         var command = new ByteArrayOutputStream();
         command.writeBytes(("*" + words.length + "\r\n").getBytes(UTF_8));
         for (var word : words) {
-            var bytes = word.getBytes(UTF_8);
+            var bytes = LosslessUtf8.encode(word);
             command.writeBytes(("$" + bytes.length + "\r\n").getBytes(UTF_8));
             command.writeBytes(bytes);
             command.writeBytes("\r\n".getBytes(UTF_8));

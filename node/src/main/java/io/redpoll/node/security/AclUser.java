@@ -8,7 +8,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.User;
 import io.redpoll.node.config.ConfigWords;
-import io.redpoll.node.config.LosslessUtf8;
+import io.redpoll.proto.bytes.LosslessUtf8;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.User;
-import io.redpoll.node.config.LosslessUtf8;
+import io.redpoll.proto.bytes.LosslessUtf8;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.proto.process.HeapAccount;

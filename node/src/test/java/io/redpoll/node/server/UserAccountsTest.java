@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.TestServers;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,6 +44,34 @@ class UserAccountsTest {
             var before = client.ask("ACL LIST");
             assertTrue(client.ask("CONFIG SET requirepass other tls-port 1").contains("No tls-cert-file"));
             assertEquals(before, client.ask("ACL LIST"));
+        }
+    }
+
+    @Test
+    void clusterOfOneNodeChangesItsUsers() throws IOException {
+        try (var node = TestServers.start("--cluster-enabled", "yes");
+                var client = new RespClient(node.port())) {
+            assertEquals("+OK", client.ask("CLUSTER ADDSLOTSRANGE 0 16383"));
+
+            assertEquals("+OK", client.ask("ACL SETUSER someone"));
+            assertEquals(":1", client.ask("ACL DELUSER someone"));
+        }
+    }
+
+    @Test
+    void clientsAndReplicasLogInWithABinaryPassword() throws IOException {
+        var password = "\"p\\xff\"";
+        try (var master = TestServers.start();
+                var replica = TestServers.start();
+                var atMaster = new RespClient(master.port());
+                var atReplica = new RespClient(replica.port())) {
+            assertEquals("+OK", atMaster.ask("CONFIG SET requirepass " + password));
+            assertEquals("+OK", atMaster.ask("AUTH " + password));
+
+            atReplica.ask("CONFIG SET masterauth " + password);
+            atReplica.ask("REPLICAOF 127.0.0.1 " + master.port());
+
+            Await.info(atReplica, "replication", "master_link_status:up");
         }
     }
 }

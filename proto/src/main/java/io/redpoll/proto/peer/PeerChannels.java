@@ -134,7 +134,7 @@ public final class PeerChannels {
                             new JdkSslHandler(
                                     encryption.newEngine(socket.alloc(), host, JdkSslHandler.NO_RESUMPTION_PORT)));
         }
-        socket.pipeline().addLast(new UpgradeHandshake(login.get(), request, encryption != null));
+        socket.pipeline().addLast(new UpgradeHandshake(login, request, encryption != null));
         if (isBounded) {
             socket.pipeline().addLast(new FramesAfterUpgrade(request.equals(PeerServer.REPLICATION_REQUEST)));
         }

@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.redpoll.proto.bytes.LosslessUtf8;
 import io.redpoll.proto.peer.PeerErrors.LoginException;
 import io.redpoll.proto.peer.PeerErrors.OtherServerException;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// The client's side of the switch from RESP to HTTP/2. To gRPC, the connection is not open until the switch is done.
 ///
@@ -23,30 +25,35 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
     /// The first byte of the record with which a TLS server refuses a client (RFC 8446, section 5.1).
     private static final byte TLS_ALERT = 21;
 
-    private final PeerLogin login;
+    /// Asked each time, because a login can be large, and can change while many handshakes wait.
+    private final Supplier<PeerLogin> currentLogin;
+
     private final String request;
     private final boolean isEncrypted;
     private boolean awaitsAuthReply;
     private String authError = "";
 
-    UpgradeHandshake(PeerLogin login, String request, boolean isEncrypted) {
+    UpgradeHandshake(Supplier<PeerLogin> currentLogin, String request, boolean isEncrypted) {
         this.request = request;
-        this.login = login;
+        this.currentLogin = currentLogin;
         this.isEncrypted = isEncrypted;
-        this.awaitsAuthReply = !login.password().isEmpty();
     }
 
     /// Sends both commands in one piece, by which a server with too many clients recognizes a peer.
     @Override
     public void channelActive(ChannelHandlerContext context) {
         var requests = context.alloc().buffer();
+        var login = currentLogin.get();
+        awaitsAuthReply = !login.password().isEmpty();
         if (awaitsAuthReply) {
             var words = login.user().isEmpty()
                     ? List.of("AUTH", login.password())
                     : List.of("AUTH", login.user(), login.password());
             requests.writeCharSequence("*" + words.size() + "\r\n", UTF_8);
             for (var word : words) {
-                requests.writeCharSequence("$" + word.getBytes(UTF_8).length + "\r\n" + word + "\r\n", UTF_8);
+                var bytes = LosslessUtf8.encode(word);
+                requests.writeCharSequence("$" + bytes.length + "\r\n", UTF_8);
+                requests.writeBytes(bytes).writeCharSequence("\r\n", UTF_8);
             }
         }
         requests.writeCharSequence(request, UTF_8);
@@ -92,7 +99,8 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
             return new OtherServerException();
         }
         if (error.startsWith("NOAUTH")) {
-            return new LoginException(withoutFullStop(authError.isEmpty() ? error : authError) + ". " + login.advice());
+            return new LoginException(withoutFullStop(authError.isEmpty() ? error : authError) + ". "
+                    + currentLogin.get().advice());
         }
         return error.startsWith("DENIED") ? new LoginException(error) : new IOException(error);
     }

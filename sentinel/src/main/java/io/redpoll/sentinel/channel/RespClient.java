@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.channel;
 
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.bytes.LosslessUtf8;
 import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.net.OutgoingSocket;
 import java.io.BufferedInputStream;
@@ -68,10 +69,10 @@ public final class RespClient implements AutoCloseable {
     static byte[] encoded(String... words) {
         var request = new StringBuilder("*" + words.length + "\r\n");
         for (var word : words) {
-            int bytes = word.getBytes(StandardCharsets.UTF_8).length;
+            int bytes = LosslessUtf8.encode(word).length;
             request.append('$').append(bytes).append("\r\n").append(word).append("\r\n");
         }
-        return request.toString().getBytes(StandardCharsets.UTF_8);
+        return LosslessUtf8.encode(request.toString());
     }
 
     /// Waits for the next reply or message: the elements of an array, or a single text for any other reply.

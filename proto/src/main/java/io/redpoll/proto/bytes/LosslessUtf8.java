@@ -1,8 +1,9 @@
-package io.redpoll.node.config;
+package io.redpoll.proto.bytes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.Utf8;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -14,7 +15,7 @@ public final class LosslessUtf8 {
     private LosslessUtf8() {}
 
     public static String decode(byte[] bytes) {
-        if (Utf8.isWellFormed(bytes)) {
+        if (ByteBufUtil.isText(Unpooled.wrappedBuffer(bytes), UTF_8)) {
             return new String(bytes, UTF_8); // needs no buffer of characters
         }
         var in = ByteBuffer.wrap(bytes);
@@ -41,7 +42,7 @@ public final class LosslessUtf8 {
     }
 
     /// Whether the character at this index stands for the byte in its low eight bits.
-    static boolean isRawByte(String text, int at) {
+    public static boolean isRawByte(String text, int at) {
         return (text.charAt(at) & 0xff00) == RAW_BYTE_BASE
                 && (at == 0 || !Character.isHighSurrogate(text.charAt(at - 1)));
     }
