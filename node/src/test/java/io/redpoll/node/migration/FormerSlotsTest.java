@@ -210,8 +210,11 @@ class FormerSlotsTest {
 
     @Test
     void aMasterWithKeysIsNotResetDuringAnElection() throws IOException {
-        var election =
-                PromiseRequest.newBuilder().setEpoch(2).setCoordinator(OTHER).build();
+        var election = PromiseRequest.newBuilder()
+                .setShardId(OWN_SHARD)
+                .setEpoch(2)
+                .setCoordinator(OTHER)
+                .build();
         assertTrue(ShardGrpc.newBlockingStub(channel).promise(election).getGranted());
 
         assertEquals(

@@ -20,7 +20,13 @@ final class ShardCalls {
     /// Makes the node the master of its shard in epoch 1.
     static void lead(ManagedChannel node, ClusterMap map) {
         var shard = ShardGrpc.newBlockingStub(node);
+        var nodeId = shard.status(StatusRequest.getDefaultInstance()).getNodeId();
+        var own = map.getShardsList().stream()
+                .filter(entry -> entry.getMaster().equals(nodeId))
+                .findFirst()
+                .orElseThrow();
         var promised = shard.promise(PromiseRequest.newBuilder()
+                .setShardId(own.getId())
                 .setEpoch(1)
                 .setCoordinator(COORDINATOR)
                 .build());
