@@ -13,8 +13,10 @@ final class MemoryBackPressure {
     /// The clients of a cache expect no error, and a round of defragmentation visits every key.
     private static final long CACHE_WAIT_MS_MAX = 60_000;
 
+    /// Shared, so that the wait of a command does not begin again when it moves to a worker thread or back.
+    private static final ShortageTimer SHORTAGE = new ShortageTimer();
+
     private final EvictionLimit evictionLimit;
-    private final ShortageTimer shortage = new ShortageTimer();
     private boolean isShort;
     private long shortMs;
 
@@ -32,7 +34,7 @@ final class MemoryBackPressure {
                     || MemoryCeiling.PROCESS.unreservedBytes() < 0
                     || evictionLimit.isFarExceeded();
         }
-        shortMs = shortage.update(isShort, nowMs);
+        shortMs = SHORTAGE.update(isShort, nowMs);
     }
 
     boolean isShort() {
