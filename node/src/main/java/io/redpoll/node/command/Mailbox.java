@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.proto.bytes.GrowingBuffers;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.MemoryReservation;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -165,7 +166,9 @@ public final class Mailbox {
             var chunk = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, Math.min(next.bytes(), CHUNK_BYTES));
             boolean fits;
             do {
-                fits = tryWrite(next, chunk);
+                var extended = tryWrite(next, chunk);
+                fits = extended != null;
+                chunk = Objects.requireNonNullElse(extended, chunk);
             } while (fits && chunk.readableBytes() <= CHUNK_BYTES && (next = take()) != null);
             if (fits && !chunk.isReadable()) {
                 chunk.release();
@@ -181,18 +184,18 @@ public final class Mailbox {
 
     /// Reserves the room for a long message first, because all event loops copy it at the same time. Its buffer gets
     /// no spare room: otherwise each subscriber would hold more than the next one asks for, and be closed for it.
-    private boolean tryWrite(PushMessage message, ByteBuf chunk) {
+    ///
+    /// @return the buffer that replaces `chunk`; null if there is no room
+    private @Nullable ByteBuf tryWrite(PushMessage message, ByteBuf chunk) {
         int bytes = chunk.writerIndex() + message.bytes();
         boolean isLong = message.bytes() > CHUNK_BYTES;
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             if (budget != null && ((isLong && !budget.takesReply(session, bytes)) || !room.tryRenew(message.bytes()))) {
-                return false;
+                return null;
             }
-            if (isLong) {
-                chunk.capacity(bytes);
-            }
-            message.writeTo(chunk.ensureWritable(message.bytes()), session);
-            return true;
+            var out = isLong ? GrowingBuffers.resize(chunk, bytes) : chunk.ensureWritable(message.bytes());
+            message.writeTo(out, session);
+            return out;
         }
     }
 
