@@ -238,7 +238,8 @@ final class CommandJournaller {
             throw CommandException.TRANSACTION_TOO_LONG;
         }
         // A replica needs a second copy, besides the one that is promised to the journal.
-        if (!groupRoom.tryGrow(bytes) && call.session().ofCaller().caller() == Caller.CLIENT) {
+        // Only clients reserve it: the commands of a master would wait for their own reservation.
+        if (call.session().ofCaller().caller() == Caller.CLIENT && !groupRoom.tryGrow(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }
