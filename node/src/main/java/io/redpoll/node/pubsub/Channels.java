@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -68,7 +68,7 @@ public final class Channels {
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
 
     /// The patterns of `listeners` again, for publishers. Walking a hash table takes as long as at its largest size.
-    private final Map<Name, Set<Subscriber>> patterns = new ConcurrentSkipListMap<>();
+    private final Set<Name> patterns = new ConcurrentSkipListSet<>();
 
     /// The length of all patterns together.
     private final AtomicLong patternBytes = new AtomicLong();
@@ -139,15 +139,15 @@ public final class Channels {
     }
 
     /// Delivers a message at once, unless it would overtake queued ones.
-    private int publish(Kind kind, Name name, byte[] payload, List<Map.Entry<Name, Set<Subscriber>>> matches) {
+    private int publish(Kind kind, Name name, byte[] payload, List<Name> matches) {
         if (queue.isEmpty()) {
             return deliver(kind, name, payload, matches);
         }
         int count = count(kind, name);
         long bytes = (long) name.bytes().length + payload.length;
         for (var match : matches) {
-            count += match.getValue().size();
-            bytes += heapBytes(match.getKey()); // the subscription may end meanwhile
+            count += count(Kind.PATTERN, match);
+            bytes += heapBytes(match); // the subscription may end meanwhile
         }
         if (count > 0) {
             queue.add(bytes, () -> deliver(kind, name, payload, matches));
@@ -155,13 +155,17 @@ public final class Channels {
         return count;
     }
 
-    private int deliver(Kind kind, Name name, byte[] payload, List<Map.Entry<Name, Set<Subscriber>>> matches) {
+    private int deliver(Kind kind, Name name, byte[] payload, List<Name> matches) {
         synchronized (orderOf(name)) {
             int count = deliver(kind, name, payload);
             if (!matches.isEmpty()) {
                 var message = new Message(name, payload);
                 for (var match : matches) {
-                    count += deliver(message, Kind.PATTERN, match.getKey(), match.getValue());
+                    count += deliver(
+                            message,
+                            Kind.PATTERN,
+                            match,
+                            listeners(Kind.PATTERN).getOrDefault(match, Set.of()));
                 }
             }
             return count;
@@ -215,7 +219,7 @@ public final class Channels {
         return found == null ? 0 : deliver(new Message(channel, payload), kind, channel, found);
     }
 
-    private List<Map.Entry<Name, Set<Subscriber>>> matches(Name channel) {
+    private List<Name> matches(Name channel) {
         if (patternCount() == 0) {
             return List.of();
         }
@@ -224,21 +228,21 @@ public final class Channels {
         }
     }
 
-    /// The patterns that match a channel's name, with their subscribers.
-    private List<Map.Entry<Name, Set<Subscriber>>> matches(Slice channel) {
+    /// The patterns that match a channel's name.
+    private List<Name> matches(Slice channel) {
         if (patternCount() == 0) {
             return List.of();
         }
-        var matches = new ArrayList<Map.Entry<Name, Set<Subscriber>>>();
+        var matches = new ArrayList<Name>();
         long compared = 0;
         long pauseAt = Thread.currentThread().isVirtual() ? BYTES_PER_PAUSE : Long.MAX_VALUE;
         try (var buffer = new NameBuffer()) {
-            for (var entry : patterns.entrySet()) {
+            for (var pattern : patterns) {
                 int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_MAX : REPEATED_BYTES_MAX;
-                int result = Glob.compare(buffer.of(entry.getKey()), channel, false, repeatedMax);
+                int result = Glob.compare(buffer.of(pattern), channel, false, repeatedMax);
                 compared += Math.abs(result);
                 if (result > 0) {
-                    matches.add(entry);
+                    matches.add(pattern);
                 }
                 if (compared > pauseAt) {
                     LockSupport.parkNanos(1);
@@ -278,7 +282,7 @@ public final class Channels {
                 if (set == null) {
                     set = new ShrinkingSet<Subscriber>(ConcurrentHashMap::newKeySet);
                     if (kind == Kind.PATTERN) {
-                        patterns.put(name, set);
+                        patterns.add(name);
                         countBytes(name, 1);
                     }
                 }
