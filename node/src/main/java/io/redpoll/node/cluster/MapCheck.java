@@ -47,7 +47,7 @@ final class MapCheck {
     }
 
     private static boolean hasFewEntries(ClusterMap map) {
-        return map.getNodesCount() <= HeapBudget.COMMANDS.bytesMax() / NODE_BYTES
+        return Math.max(map.getNodesCount(), map.getShardsCount()) <= HeapBudget.COMMANDS.bytesMax() / NODE_BYTES
                 && map.getShardsList().stream()
                                 .mapToLong(ShardEntry::getReplicasCount)
                                 .sum()

@@ -28,6 +28,7 @@ public final class SlotMap {
     private final ClusterMap map;
     private final String self;
     private final Map<String, NodeEntry> nodeOfId = new HashMap<>();
+    private final Map<String, ShardEntry> shardOfId = new HashMap<>();
     private final Map<String, ShardEntry> shardOfNode = new HashMap<>();
     private final @Nullable ShardEntry[] shardOfSlot = new ShardEntry[HashSlot.COUNT];
     private final byte[] places = new byte[HashSlot.COUNT];
@@ -58,6 +59,7 @@ public final class SlotMap {
         }
         int count = 0;
         for (var shard : map.getShardsList()) {
+            shardOfId.putIfAbsent(shard.getId(), shard);
             shardOfNode.put(shard.getMaster(), shard);
             shard.getReplicasList().forEach(replica -> shardOfNode.put(replica, shard));
             for (var range : shard.getSlotsList()) {
@@ -203,10 +205,7 @@ public final class SlotMap {
     }
 
     public @Nullable ShardEntry shard(String id) {
-        return map.getShardsList().stream()
-                .filter(shard -> shard.getId().equals(id))
-                .findFirst()
-                .orElse(null);
+        return shardOfId.get(id);
     }
 
     /// How many slots are served by some shard.

@@ -16,6 +16,7 @@ import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerServer;
+import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.HandOverReply;
@@ -188,6 +189,15 @@ class ControlLinkTest {
 
         assertThrows(IllegalArgumentException.class, () -> MapCheck.check(node.build()));
         assertThrows(IllegalArgumentException.class, () -> MapCheck.check(shard.build()));
+    }
+
+    @Test
+    void mapWithMoreShardsThanNodesCanFitIsRefused() {
+        var shard = ShardEntry.newBuilder().setId("a").build();
+        int count = (int) (HeapBudget.COMMANDS.bytesMax() / (8 << 10));
+        var map = ClusterMap.newBuilder().addAllShards(Collections.nCopies(count, shard));
+
+        assertThrows(IllegalArgumentException.class, () -> MapCheck.check(map.build()));
     }
 
     @Test
