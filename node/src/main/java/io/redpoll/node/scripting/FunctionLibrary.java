@@ -41,6 +41,15 @@ record FunctionLibrary(
         }
     }
 
+    /// The number of characters in the longest name or description of a function.
+    int textLengthMax() {
+        return functions.values().stream()
+                .mapToInt(
+                        each -> Math.max(each.name.length(), each.description == null ? 0 : each.description.length()))
+                .max()
+                .orElse(0);
+    }
+
     /// A copy without code and variables, which can be listed and saved, but not called.
     FunctionLibrary unloaded() {
         var entries = new LinkedHashMap<>(functions);
