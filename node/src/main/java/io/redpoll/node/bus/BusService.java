@@ -7,6 +7,8 @@ import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.BusGrpc;
 import io.redpoll.proto.rpc.DeliverySummary;
 import io.redpoll.proto.rpc.Publication;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 
 /// Receives messages that other nodes publish, for the subscribers on this node.
 public final class BusService extends BusGrpc.BusImplBase {
@@ -15,10 +17,18 @@ public final class BusService extends BusGrpc.BusImplBase {
     /// Smaller copies are not charged, so that they are never dropped.
     private static final int CHARGED_BYTES_MIN = 16 << 10;
 
-    private final Channels channels;
+    /// Each call has its own thread, and a delivery keeps an uncharged list of the patterns that match.
+    static final int DELIVERIES_MAX = 4;
+
+    private final Semaphore deliveries = new Semaphore(DELIVERIES_MAX, true);
+    private final Consumer<Publication> subscribers;
 
     public BusService(Channels channels) {
-        this.channels = channels;
+        this(publication -> take(channels, publication));
+    }
+
+    BusService(Consumer<Publication> subscribers) {
+        this.subscribers = subscribers;
     }
 
     /// Delivers one message to all subscribers on this node. Drops it if the heap has no room for a copy.
@@ -53,7 +63,12 @@ public final class BusService extends BusGrpc.BusImplBase {
             @Override
             public void onNext(Publication publication) {
                 received++;
-                take(channels, publication);
+                deliveries.acquireUninterruptibly();
+                try {
+                    subscribers.accept(publication);
+                } finally {
+                    deliveries.release();
+                }
             }
 
             @Override

@@ -1,0 +1,50 @@
+package io.redpoll.node.bus;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.grpc.stub.StreamObserver;
+import io.redpoll.proto.rpc.DeliverySummary;
+import io.redpoll.proto.rpc.Publication;
+import io.redpoll.testing.Await;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class BusServiceTest {
+    private static final int CALLS = 50;
+
+    @Test
+    void fewMessagesAreDeliveredAtOnceAndNoneIsDropped() throws Exception {
+        var begun = new AtomicInteger();
+        var mayEnd = new CompletableFuture<Boolean>();
+        var service = new BusService(_ -> {
+            begun.incrementAndGet();
+            mayEnd.join();
+        });
+        Runnable call = () -> service.deliver(new IgnoredReplies()).onNext(Publication.getDefaultInstance());
+
+        var threads = Stream.generate(() -> Thread.startVirtualThread(call))
+                .limit(CALLS)
+                .toList();
+
+        Await.until(
+                "all calls wait",
+                () -> begun.get() >= BusService.DELIVERIES_MAX
+                        && threads.stream().allMatch(thread -> thread.getState() == Thread.State.WAITING));
+        assertEquals(BusService.DELIVERIES_MAX, begun.get());
+        mayEnd.complete(true);
+        Await.until("all messages are delivered", () -> begun.get() == CALLS);
+    }
+
+    private static final class IgnoredReplies implements StreamObserver<DeliverySummary> {
+        @Override
+        public void onNext(DeliverySummary summary) {}
+
+        @Override
+        public void onError(Throwable error) {}
+
+        @Override
+        public void onCompleted() {}
+    }
+}
