@@ -41,9 +41,6 @@ public final class FunctionCommands implements Family {
     /// The time limit for all libraries of a client's FUNCTION RESTORE together, which FUNCTION KILL cannot stop.
     private static final long RESTORE_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
-    /// The most heap that one character takes while a text is encoded as UTF-8: in a buffer, and in the result.
-    private static final int ENCODING_BYTES = 6;
-
     /// The longest library from a master or a file, which Redis may have written. Compiling copies it several
     /// times.
     private static final int ACCEPTED_TEXT_BYTES_MAX =
@@ -422,8 +419,8 @@ public final class FunctionCommands implements Family {
             }
         }
         int lengthMax =
-                chosen.stream().mapToInt(FunctionLibrary::textLengthMax).max().orElse(0);
-        call.memory().reserveHeap((long) ENCODING_BYTES * lengthMax);
+                chosen.stream().mapToInt(FunctionLibrary::nameLengthMax).max().orElse(0);
+        call.memory().reserveHeap(lengthMax); // for the bytes of one name at a time
         call.reply().array(chosen.size());
         for (var library : chosen) {
             show(call, library, withCode);
@@ -447,7 +444,7 @@ public final class FunctionCommands implements Family {
             if (function.description() == null) {
                 reply.nil();
             } else {
-                reply.bulk(function.description());
+                reply.bulk(function.description().bytes());
             }
             reply.bulk("flags");
             var flags = function.flags().words();

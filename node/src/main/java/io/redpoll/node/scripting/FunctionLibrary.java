@@ -41,13 +41,9 @@ record FunctionLibrary(
         }
     }
 
-    /// The number of characters in the longest name or description of a function.
-    int textLengthMax() {
-        return functions.values().stream()
-                .mapToInt(
-                        each -> Math.max(each.name.length(), each.description == null ? 0 : each.description.length()))
-                .max()
-                .orElse(0);
+    /// The length of the longest name of a function.
+    int nameLengthMax() {
+        return functions.keySet().stream().mapToInt(String::length).max().orElse(0);
     }
 
     /// A copy without code and variables, which can be listed and saved, but not called.
@@ -64,6 +60,6 @@ record FunctionLibrary(
             String name,
             LuaFunction body,
             ScriptFlags flags,
-            @Nullable String description,
+            @Nullable LuaString description,
             ScriptHistory history) {}
 }

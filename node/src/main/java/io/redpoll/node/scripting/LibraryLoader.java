@@ -14,6 +14,7 @@ import io.redpoll.lua.LuaTable;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.proto.bytes.Slice;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -281,15 +282,15 @@ final class LibraryLoader {
 
     private FunctionLibrary.Function entry(
             HostCall call, LuaString name, LuaFunction body, ScriptFlags flags, @Nullable LuaString description) {
-        // A name is also kept in lower case, and a description may need two bytes for each character.
-        long bytes = ENTRY_HEAP_BYTES + 2L * name.length() + (description == null ? 0 : 2L * description.length());
+        // A name is also kept in lower case. Decoding it as UTF-8 could take four times its size.
+        long bytes = ENTRY_HEAP_BYTES + 2L * name.length() + (description == null ? 0 : description.length());
         if (!isAccepted && entryBytes + bytes > Functions.HEAP_BYTES_MAX) {
             throw raise(call, "the functions' names and descriptions take too much memory");
         }
         call.run().keep(body, bytes);
         entryBytes += bytes;
         return new FunctionLibrary.Function(
-                name.toString(), body, flags, description == null ? null : description.toString(), new ScriptHistory());
+                new String(name.bytes(), StandardCharsets.ISO_8859_1), body, flags, description, new ScriptHistory());
     }
 
     private static LuaString string(HostCall call, LuaString key, @Nullable Object value) {

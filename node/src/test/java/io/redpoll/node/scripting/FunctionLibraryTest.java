@@ -1,15 +1,31 @@
 package io.redpoll.node.scripting;
 
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.lua.LuaStopped;
 import io.redpoll.lua.LuaString;
+import io.redpoll.node.memory.Allocations;
 import org.junit.jupiter.api.Test;
 
 class FunctionLibraryTest {
+    private final ScriptEngine engine = new ScriptEngine(new ScriptGlobals("7.2.4"), new RunningScripts().newSlot());
+
+    @Test
+    void longDescriptionIsNotDecoded() {
+        int descriptionBytes = 8 << 20;
+        var text =
+                LuaString.of("#!lua name=lib\nredis.register_function{function_name = 'f', callback = function() end,"
+                        + " description = ('\\196\\128aa'):rep(" + descriptionBytes / 4 + ")}");
+        LibraryLoader.loadAccepted(text, engine); // loads classes
+
+        long bytes = Allocations.bytesOf(() -> LibraryLoader.loadAccepted(text, engine));
+
+        assertTrue(bytes < 2L * descriptionBytes, bytes + " bytes");
+    }
+
     @Test
     void functionThatWaitsForItsLibraryCanBeKilled() throws InterruptedException {
-        var engine = new ScriptEngine(new ScriptGlobals("7.2.4"), new RunningScripts().newSlot());
         var text = LuaString.of("#!lua name=lib\nredis.register_function('f', function() end)");
         var library = LibraryLoader.loadAccepted(text, engine);
         var endless = engine.functionRun(1 << 20);
