@@ -21,12 +21,13 @@ final class LiveMemory {
     private final Set<Prototype> prototypes = Collections.newSetFromMap(new IdentityHashMap<>());
     private final long bytesMax;
     private long bytes;
+    private long slotBytes;
 
     private LiveMemory(long bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    static long of(LuaRun run) {
+    static LiveMemory of(LuaRun run) {
         var count = new LiveMemory(Long.MAX_VALUE);
         count.pending.add(run.globals());
         run.kept.forEach(count::reach);
@@ -37,7 +38,7 @@ final class LiveMemory {
             run.checkpoint();
             count.visit(count.pending.remove());
         }
-        return count.bytes;
+        return count;
     }
 
     /// Like [#of(LuaRun)], for the memory that functions can reach. Stops counting above `bytesMax`.
@@ -48,6 +49,15 @@ final class LiveMemory {
             count.visit(count.pending.remove());
         }
         return count.bytes;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    /// The part of [#bytes()] that is for tables and stacks.
+    long slotBytes() {
+        return slotBytes;
     }
 
     private void reach(@Nullable Object value) {
@@ -65,6 +75,7 @@ final class LiveMemory {
                 if (table.visit != visit && !table.isReadonly()) {
                     table.visit = visit;
                     bytes += table.bytes();
+                    slotBytes += table.bytes();
                     pending.add(table);
                 }
             }
@@ -142,6 +153,7 @@ final class LiveMemory {
             case Coroutine coroutine -> {
                 coroutine.clearUnused();
                 bytes += coroutine.stackBytes();
+                slotBytes += coroutine.stackBytes();
                 for (var value : coroutine.stack) {
                     reach(value);
                 }

@@ -232,20 +232,24 @@ public final class LuaRun {
             throw LuaError.ofMemory();
         }
         long doubled = Math.min(memoryMax, 2 * memory);
-        if (quota != null && memory <= memoryMax && quota.isPlentiful(doubled) && tryResizeQuota(doubled, wanted)) {
+        if (quota != null
+                && memory <= memoryMax
+                && quota.isPlentiful(doubled)
+                && tryResizeQuota(doubled, wanted, memory - wanted)) {
             memoryMark = doubled;
             return;
         }
         long allowedBytes =
                 wasRefused ? Math.clamp(memoryMark - memory + wanted, 0, AFTER_REFUSAL_BYTES) : AFTER_REFUSAL_BYTES;
         calls.subList(callDepth, calls.size()).clear(); // an ended call still refers to its coroutine
-        long live = LiveMemory.of(this) + held + keptBytes + wanted;
+        var count = LiveMemory.of(this);
+        long live = count.bytes() + held + keptBytes + wanted;
         unreachableBytes += Math.max(0, memory - live);
         memory = live;
         long nextMark = quota == null
                 ? Math.max(memoryMax, memory + memoryMax / 4)
                 : memory + Math.max(memory / 4, Math.min(memoryMax, MEMORY_MAX) / 32);
-        if (memory > memoryMax || !tryResizeQuota(nextMark, wanted)) {
+        if (memory > memoryMax || !tryResizeQuota(nextMark, wanted, count.slotBytes())) {
             memory -= wanted;
             memoryMark = Math.min(memoryMark, quota == null ? memoryMax : memory + allowedBytes);
             wasRefused = true;
@@ -254,8 +258,8 @@ public final class LuaRun {
         memoryMark = nextMark;
     }
 
-    private boolean tryResizeQuota(long bytes, long wanted) {
-        boolean isGranted = quota == null || quota.tryResize(bytes, bytes - memory + wanted);
+    private boolean tryResizeQuota(long bytes, long wanted, long slotBytes) {
+        boolean isGranted = quota == null || quota.tryResize(bytes, bytes - memory + wanted, slotBytes);
         wasRefused &= !isGranted;
         return isGranted;
     }

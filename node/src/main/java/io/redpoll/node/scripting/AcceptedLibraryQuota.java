@@ -34,7 +34,7 @@ final class AcceptedLibraryQuota implements MemoryQuota {
         long tokenBytes = COPIES_OF_A_TOKEN * source.length();
         try {
             return LuaCode.compile(source, name, (bytes, newBytes) -> {
-                if (!quota.tryResize(bytes + tokenBytes, newBytes + tokenBytes)) {
+                if (!quota.tryResize(bytes + tokenBytes, newBytes + tokenBytes, 0)) {
                     throw CommandException.NEEDS_TOO_MUCH;
                 }
             });
@@ -48,7 +48,7 @@ final class AcceptedLibraryQuota implements MemoryQuota {
     /// @throws CommandException if it is full
     static void requireRoom(int bytes) {
         var quota = new AcceptedLibraryQuota();
-        boolean fits = quota.tryResize(bytes, bytes);
+        boolean fits = quota.tryResize(bytes, bytes, 0);
         quota.end();
         if (!fits) {
             throw CommandException.NEEDS_TOO_MUCH;
@@ -56,12 +56,12 @@ final class AcceptedLibraryQuota implements MemoryQuota {
     }
 
     @Override
-    public boolean tryResize(long bytes, long newBytes) {
+    public boolean tryResize(long bytes, long newBytes, long slotBytes) {
         long growth = bytes - account.usedBytes();
         account.charge(growth); // first, so that the commands of clients leave room
         for (int retries = 0; retries < RETRIES; retries++) {
             boolean isAlone = HeapBudget.COMMANDS.usedBytes() <= bytes;
-            if (MeasuredHeap.hasRoom(newBytes)) {
+            if (MeasuredHeap.hasRoomBesideTables(newBytes, slotBytes)) {
                 return true;
             }
             if (isAlone) {

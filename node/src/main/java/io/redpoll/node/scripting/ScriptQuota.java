@@ -76,7 +76,7 @@ final class ScriptQuota implements MemoryQuota {
     }
 
     private void require(long bytes, long newBytes) {
-        if (bytes > FREE_BYTES && !tryResize(bytes, newBytes)) {
+        if (bytes > FREE_BYTES && !tryResize(bytes, newBytes, 0)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }
@@ -94,7 +94,7 @@ final class ScriptQuota implements MemoryQuota {
     }
 
     @Override
-    public boolean tryResize(long bytes, long newBytes) {
+    public boolean tryResize(long bytes, long newBytes, long slotBytes) {
         long growth = Math.max(0, bytes - FREE_BYTES) - account.usedBytes();
         if (!account.tryCharge(growth)) {
             return false;

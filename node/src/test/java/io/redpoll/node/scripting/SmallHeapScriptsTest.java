@@ -103,6 +103,25 @@ class SmallHeapScriptsTest {
         }
     }
 
+    @Test
+    void libraryWhoseTablesWouldFillTheHeapLaterDoesNotPreventTheStart(@TempDir Path directory) throws IOException {
+        var variables = """
+                local tables = {}
+                local function make(n, ...)
+                    if n < 1000 then return make(n + 1, true, true, true, true, true, true, true, true, ...) end
+                    for j = 1, 385 do tables[j] = {...} end
+                end
+                make(0)
+                for j = 1, #tables do local t = tables[j] for i = 1, #t do t[i] = i end end""";
+        Files.writeString(directory.resolve("appendonly.aof"), loadCommand(library("numbers", variables, "")));
+
+        try (var other = NodeProcess.limitedTo(256, directory, "--appendonly", "yes");
+                var own = new RespClient(other.port)) {
+            var libraries = own.ask("FUNCTION LIST");
+            assertTrue(libraries.contains("numbers"), libraries);
+        }
+    }
+
     private static String loadCommand(String text) {
         return "*3\r\n$8\r\nFUNCTION\r\n$4\r\nLOAD\r\n$" + text.length() + "\r\n" + text + "\r\n";
     }

@@ -94,6 +94,11 @@ public final class MeasuredHeap {
         return usesAtMost(usedBytesMax() - newBytes);
     }
 
+    /// Like [#hasRoom(long)], but leaves room to fill the tables for which a script was charged this much.
+    public static boolean hasRoomBesideTables(long newBytes, long tableBytes) {
+        return usesAtMost(usedBytesMaxBeside(tableBytes) - newBytes);
+    }
+
     /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
     ///
     /// @param newBytes already charged
@@ -103,10 +108,13 @@ public final class MeasuredHeap {
         return usesAtMost(Math.min(usedBytesMaxForClients(), chargedBytes + HEAP_BYTES / 2) - newBytes);
     }
 
+    private static long usedBytesMaxForClients() {
+        return usedBytesMaxBeside(Math.min(HeapBudget.COMMANDS.usedBytes(), HeapBudget.COMMANDS.bytesMax()));
+    }
+
     /// Leaves room for memory that running scripts were granted, and may allocate without another check. A table
     /// of booleans takes only a fifth of its charge, until it gets numbers.
-    private static long usedBytesMaxForClients() {
-        long grantedBytes = Math.min(HeapBudget.COMMANDS.usedBytes(), HeapBudget.COMMANDS.bytesMax());
+    private static long usedBytesMaxBeside(long grantedBytes) {
         return Math.min(usedBytesMax(), EXHAUSTED_BYTES - grantedBytes / 5 * 4);
     }
 
