@@ -6,6 +6,7 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.KeyTracking;
 import io.redpoll.node.command.Session;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,10 +30,17 @@ public final class Invalidator {
     /// The heap limit for the names of keys that are changed together. Above it, clients are told to drop all keys.
     private static final long NAMES_BYTES_MAX = Math.min(4 << 20, HeapBudget.COMMANDS.bytesMax() / 32);
 
+    /// Fewer names are not charged, so that they are never dropped.
+    private static final long UNCHARGED_BYTES_MAX = 64 << 10;
+
+    /// The names are kept for broadcasts and for the current session, and each message copies them.
+    private static final int COPIES_OF_NAMES = 4;
+
     /// The approximate heap memory of a name, in addition to its bytes.
     private static final int NAME_HEAP_BYTES = 64;
 
     private final Tracking tracking;
+    private final HeapAccount heap = HeapBudget.COMMANDS.open();
     private final TrackingTable.Ids ids = new TrackingTable.Ids();
     private final KeyPositions positions = new KeyPositions();
     private List<Invalidation> own = new ArrayList<>();
@@ -108,6 +116,9 @@ public final class Invalidator {
         changed.clear();
         if (!changers.isEmpty()) {
             changers.clear(); // which is slower than the check
+        }
+        if (heap.usedBytes() > 0) {
+            heap.release(heap.usedBytes());
         }
         changedBytes = 0;
         ownBytes = 0;
@@ -189,11 +200,22 @@ public final class Invalidator {
         Object by = changer == null ? this : changer;
         changers.add(by);
         if (changed.put(key.toBytes(), by) == null) {
-            changedBytes += (long) messages * (key.length() + NAME_HEAP_BYTES);
+            changedBytes = charge(changedBytes + (long) messages * (key.length() + NAME_HEAP_BYTES));
             if (changedBytes > NAMES_BYTES_MAX) {
                 changed.clear();
             }
         }
+    }
+
+    /// Charges the heap for names of this total size, until the end of the batch.
+    ///
+    /// @return the size, or more than [#NAMES_BYTES_MAX] if the heap has no room
+    private long charge(long bytes) {
+        if (bytes <= UNCHARGED_BYTES_MAX || bytes > NAMES_BYTES_MAX) {
+            return bytes;
+        }
+        long missingBytes = COPIES_OF_NAMES * bytes - heap.usedBytes();
+        return missingBytes <= 0 || heap.tryCharge(missingBytes) ? bytes : NAMES_BYTES_MAX + 1;
     }
 
     private void tellAll(Invalidation message, @Nullable Session changer) {
@@ -287,7 +309,7 @@ public final class Invalidator {
     }
 
     private void keepOwn(Invalidation message) {
-        ownBytes += message.bytes() + NAME_HEAP_BYTES;
+        ownBytes = charge(ownBytes + message.bytes() + NAME_HEAP_BYTES);
         if (ownBytes <= NAMES_BYTES_MAX) {
             own.add(message);
         } else {

@@ -94,6 +94,27 @@ class TemporaryHeapTest {
         }
     }
 
+    @Test
+    void namesOfChangedKeysAreDroppedIfTheyCannotBeCharged() throws IOException {
+        var write = "MSET a@ 1 b@ 1 c@ 1".replace("@", "k".repeat(50_000));
+        var budget = HeapBudget.COMMANDS.open();
+        try (var node = TestServers.start();
+                var tracker = new RespClient(node.port());
+                var writer = new RespClient(node.port())) {
+            tracker.ask("HELLO 3");
+            assertEquals("+OK", tracker.ask("CLIENT TRACKING ON BCAST"));
+            assertEquals("+OK", writer.ask(write));
+            assertTrue(tracker.read().startsWith("[$invalidate, [$akk"));
+
+            budget.charge(budget.bytesMax());
+            assertEquals("+OK", writer.ask(write));
+
+            assertTrue(tracker.read().startsWith("[$invalidate, $nil]"));
+        } finally {
+            budget.release(budget.usedBytes());
+        }
+    }
+
     private static String library(String name, String registration) {
         return "FUNCTION LOAD \"#!lua name=%s\\nlocal t = '@' redis.register_function(%s)\""
                 .formatted(name, registration);
