@@ -269,6 +269,11 @@ public final class Call implements Arguments {
         return caller == Caller.MASTER || caller == Caller.REPLAY;
     }
 
+    /// Like [#isFromServer()], but false for the commands of a Redis master.
+    public boolean isFromJournal() {
+        return session.ofCaller().caller() == Caller.REPLAY || isFromSlotMigration();
+    }
+
     private boolean isFromSlotMigration() {
         return session.caller() == Caller.INTERNAL && session.isImportSource();
     }

@@ -36,12 +36,28 @@ public final class HyperLogLogCommands implements Family {
     /// Replies with 1 if the estimate may have changed or the key is new, else 0.
     void pfadd(Call call) {
         var sketches = call.hyperLogLogs();
-        sketches.open(call.at(1));
+        open(call);
         call.expect(sketches.stepsToRaise(call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
             sketches.add(call.at(i));
         }
         call.reply().integer(sketches.close(call.at(1)) ? 1 : 0);
+        journal(call);
+    }
+
+    private static void open(Call call) {
+        call.hyperLogLogs().open(call.at(1));
+        if (call.isFromJournal()) {
+            call.hyperLogLogs().useLimitOfJournal();
+        }
+    }
+
+    /// Journals the result as SET if `hll-sparse-max-bytes` has changed it, because string commands can read it.
+    private static void journal(Call call) {
+        var value = call.hyperLogLogs().valueToJournal();
+        if (value != null) {
+            StringCommands.journalKeepingExpiry(call, call.at(1), value);
+        }
     }
 
     final Command pfcount = reads("pfcount key [key ...]", MAY_REPLICATE)
@@ -82,9 +98,10 @@ public final class HyperLogLogCommands implements Family {
         for (int i = 1; i < call.count(); i++) {
             sketches.gather(call.at(i), true);
         }
-        sketches.open(call.at(1));
+        open(call);
         call.expect(sketches.stepsToMerge());
         sketches.merge(call.at(1));
+        journal(call);
         call.reply().ok();
     }
 

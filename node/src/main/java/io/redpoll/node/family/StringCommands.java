@@ -156,8 +156,7 @@ public final class StringCommands implements Family {
         if (expiresAt == NO_EXPIRY) {
             journalSet(call, 3, key, value);
         } else if (expiresAt == KEEP_EXPIRY) {
-            journalSet(call, 4, key, value);
-            call.record().bulk(JournalKeywords.KEEPTTL);
+            journalKeepingExpiry(call, key, value);
         } else if (expiresAt <= call.nowMs()) {
             journalDelete(call, key);
         } else {
@@ -165,6 +164,11 @@ public final class StringCommands implements Family {
             call.record().bulk(JournalKeywords.PXAT);
             call.record().bulk(expiresAt);
         }
+    }
+
+    static void journalKeepingExpiry(Call call, Slice key, Slice value) {
+        journalSet(call, 4, key, value);
+        call.record().bulk(JournalKeywords.KEEPTTL);
     }
 
     private static void journalSet(Call call, int words, Slice key, Slice value) {
@@ -507,8 +511,7 @@ public final class StringCommands implements Family {
         var sum = Decimal.sum(old == null ? "0" : Decimal.text(old), Decimal.text(call.at(2)));
         var value = call.scratch(sum);
         call.strings().set(key, value, KEEP_EXPIRY, Event.INCRBYFLOAT);
-        journalSet(call, 4, key, value);
-        call.record().bulk(JournalKeywords.KEEPTTL);
+        journalKeepingExpiry(call, key, value);
         call.reply().bulk(value);
     }
 

@@ -56,6 +56,11 @@ final class HyperLogLogSketch {
     private static final int SPARSE_BYTES_LIMIT = HEADER_BYTES + 2 * REGISTERS;
 
     private static final int COPY_BYTES = SPARSE_BYTES_LIMIT + 8;
+
+    /// The limit in the journal, which is also the default of Redis. A sketch that is longer already has no limit
+    /// there.
+    private static final int JOURNAL_BYTES_MAX = 3000;
+
     private static final long HASH_SEED = 0xadc83b19L;
 
     private @Nullable MemorySegment copies;
@@ -65,6 +70,8 @@ final class HyperLogLogSketch {
     private int length;
     private boolean isCopied;
     private int sparseBytesMax;
+    private int journalBytesMax;
+    private boolean differsFromJournal;
 
     /// Whether the bytes look like a HyperLogLog. The registers are not checked.
     static boolean isOne(long address, int length) {
@@ -92,7 +99,7 @@ final class HyperLogLogSketch {
 
     /// Starts an empty sketch in the working copy.
     void create(int bytesMax) {
-        prepare(bytesMax);
+        prepare(bytesMax, EMPTY_BYTES);
         address = copy;
         length = EMPTY_BYTES;
         isCopied = true;
@@ -106,7 +113,7 @@ final class HyperLogLogSketch {
     ///
     /// @param bytesMax `hll-sparse-max-bytes`
     void open(long value, int valueLength, int bytesMax) {
-        prepare(bytesMax);
+        prepare(bytesMax, valueLength);
         length = valueLength;
         isCopied = !isDense(value);
         if (!isCopied) {
@@ -120,17 +127,33 @@ final class HyperLogLogSketch {
         Memory.copy(value, address, valueLength);
     }
 
-    private void prepare(int bytesMax) {
+    private void prepare(int bytesMax, int valueLength) {
         if (copies == null) {
             copies = Arena.ofAuto().allocate(COPY_BYTES + DENSE_BYTES, 8);
             copy = copies.address();
             denseCopy = copy + COPY_BYTES;
         }
         sparseBytesMax = Math.min(bytesMax, SPARSE_BYTES_LIMIT);
+        journalBytesMax = valueLength > JOURNAL_BYTES_MAX ? SPARSE_BYTES_LIMIT : JOURNAL_BYTES_MAX;
+        differsFromJournal = false;
+    }
+
+    /// Replaces the configured limit with one that depends only on the sketch.
+    void useLimitOfJournal() {
+        sparseBytesMax = journalBytesMax;
+    }
+
+    /// Whether the changes would give other bytes after [#useLimitOfJournal()].
+    boolean differsFromJournal() {
+        return differsFromJournal;
     }
 
     long address() {
         return address;
+    }
+
+    int sparseBytesMax() {
+        return sparseBytesMax;
     }
 
     int length() {
@@ -214,7 +237,9 @@ final class HyperLogLogSketch {
         int leftBytes = bytesFor(left, old);
         int rightBytes = bytesFor(right, old);
         int more = leftBytes + 1 + rightBytes - codeBytes(at);
-        if (more > 0 && length + more > sparseBytesMax) {
+        int grownBytes = more > 0 ? length + more : 0;
+        differsFromJournal |= (grownBytes > sparseBytesMax) != (grownBytes > journalBytesMax);
+        if (grownBytes > sparseBytesMax) {
             return raiseInDense(register, run);
         }
         long next = at + codeBytes(at);

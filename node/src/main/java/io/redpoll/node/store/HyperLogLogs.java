@@ -22,7 +22,7 @@ public final class HyperLogLogs {
     private @Nullable MemorySegment memory;
     private long registers;
     private boolean isDense;
-    private final Slice cache = new Slice();
+    private final Slice view = new Slice();
     private boolean isChanged;
 
     HyperLogLogs(Access access, KeyTable table, Strings strings) {
@@ -52,13 +52,24 @@ public final class HyperLogLogs {
         sketch.open(KeyRecord.valueAddress(record), KeyRecord.valueLength(record), bytesMax());
     }
 
+    /// Ignores `hll-sparse-max-bytes` for the open key, because a replay must give the same bytes with any setting.
+    public void useLimitOfJournal() {
+        sketch.useLimitOfJournal();
+    }
+
+    /// The string that was just stored, if a replay of the command would store another one; otherwise null. Valid until
+    /// the next key is opened.
+    public @Nullable Slice valueToJournal() {
+        return sketch.differsFromJournal() ? view.point(sketch.address(), sketch.length()) : null;
+    }
+
     /// The most work, in units of 100 ns, of raising so many registers of the open key. In a sparse sketch, each
     /// search for a register starts at the first code.
     public long stepsToRaise(long count) {
         if (HyperLogLogSketch.isDense(sketch.address())) {
             return 0;
         }
-        long grownBytes = Math.min(sketch.length() + 3 * count, bytesMax());
+        long grownBytes = Math.min(sketch.length() + 3 * count, sketch.sparseBytesMax());
         return count * Math.max(sketch.length(), grownBytes) / CODES_SKIPPED_IN_A_STEP;
     }
 
@@ -119,7 +130,7 @@ public final class HyperLogLogs {
             table.prepare();
             HyperLogLogSketch.setCardinality(address, counted);
             int at = HyperLogLogSketch.CARDINALITY_AT;
-            access.cached(key, at, cache.point(address + at, Long.BYTES));
+            access.cached(key, at, view.point(address + at, Long.BYTES));
         }
         return counted;
     }

@@ -85,6 +85,28 @@ class LimitedReplayTest {
         assertAfterRestart(expected, read);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 500, 3_000, 8_000})
+    void hyperLogLogsHaveTheSameBytesWithAnotherLimit(int sparseBytesMax) throws IOException {
+        var digest = "EVAL \"local s = '' for _, k in ipairs(redis.call('SORT', 'keys', 'ALPHA')) do"
+                + " s = redis.sha1hex(s .. redis.call('GET', k)) end return s\" 0";
+        String expected;
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            client.ask("CONFIG SET hll-sparse-max-bytes " + sparseBytesMax);
+            client.ask("EVAL \"for i = 1, 8000 do redis.call('PFADD', 'h', i) if i % 100 == 0 then"
+                    + " redis.call('COPY', 'h', 'c' .. i) redis.call('PFMERGE', 'm' .. i, 'h')"
+                    + " redis.call('SADD', 'keys', 'c' .. i, 'm' .. i) end end\" 0");
+            assertEquals(":160", client.ask("SCARD keys"));
+            expected = client.ask(digest);
+        }
+
+        try (var master = new NodeProcess(directory, "--appendonly", "yes", "--hll-sparse-max-bytes", "1000");
+                var client = new RespClient(master.port)) {
+            assertEquals(expected, client.ask(digest));
+        }
+    }
+
     /// The first process has no limit, so that the test need not wait for its defragmentation.
     @Test
     void replayDefragments() throws IOException {
