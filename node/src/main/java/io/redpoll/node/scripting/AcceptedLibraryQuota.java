@@ -7,6 +7,7 @@ import io.redpoll.lua.MemoryQuota;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.HeapGrant;
 import io.redpoll.proto.process.MeasuredHeap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -23,6 +24,7 @@ final class AcceptedLibraryQuota implements MemoryQuota {
     private static final long COPIES_OF_A_TOKEN = 4;
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();
+    private final HeapGrant grant = new HeapGrant();
     private boolean hasRefused;
 
     /// Compiles a text, and measures the heap meanwhile. The estimate for clients is several times too high for
@@ -59,9 +61,11 @@ final class AcceptedLibraryQuota implements MemoryQuota {
     public boolean tryResize(long bytes, long newBytes, long slotBytes) {
         long growth = bytes - account.usedBytes();
         account.charge(growth); // first, so that the commands of clients leave room
+        long formerGrantBytes = grant.bytes();
+        grant.resize(slotBytes);
         for (int retries = 0; retries < RETRIES; retries++) {
             boolean isAlone = HeapBudget.COMMANDS.usedBytes() <= bytes;
-            if (MeasuredHeap.hasRoomBesideTables(newBytes, slotBytes)) {
+            if (MeasuredHeap.hasRoom(newBytes)) {
                 return true;
             }
             if (isAlone) {
@@ -70,6 +74,7 @@ final class AcceptedLibraryQuota implements MemoryQuota {
             LockSupport.parkNanos(RETRY_NS);
         }
         account.release(growth);
+        grant.resize(formerGrantBytes);
         hasRefused = true;
         return false;
     }
@@ -84,6 +89,7 @@ final class AcceptedLibraryQuota implements MemoryQuota {
     }
 
     void end() {
+        grant.resize(0);
         account.release(account.usedBytes());
     }
 }

@@ -10,6 +10,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.HeapGrant;
 import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 
@@ -26,6 +27,7 @@ final class ScriptQuota implements MemoryQuota {
     }
 
     private final HeapAccount account = HeapBudget.COMMANDS.open();
+    private final HeapGrant grant = new HeapGrant();
 
     /// When the heap last had no room for this run, and for how long the refusal is repeated; 0 for not at all.
     private long refusedAtNs;
@@ -88,6 +90,7 @@ final class ScriptQuota implements MemoryQuota {
 
     void end() {
         pauseNs = 0;
+        grant.resize(0);
         if (account.usedBytes() > 0) {
             account.release(account.usedBytes());
         }
@@ -100,7 +103,9 @@ final class ScriptQuota implements MemoryQuota {
             return false;
         }
         boolean fits = hasRoomInHeap(newBytes);
-        if (!fits) {
+        if (fits) {
+            grant.resize(Math.min(account.usedBytes(), slotBytes + newBytes));
+        } else {
             account.release(growth);
         }
         return fits;

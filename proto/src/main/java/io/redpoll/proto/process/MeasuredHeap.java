@@ -65,7 +65,7 @@ public final class MeasuredHeap {
     /// Whether the heap can take this many more bytes for a moment, although nobody is charged for them.
     public static boolean allowsTemporary(long newBytes) {
         long fittingBytes = HEAP_BYTES + MISSING_BYTES_MAX - MemoryCeiling.missingHeapBytes();
-        long bytesMax = Math.min(EXHAUSTED_BYTES, fittingBytes) - newBytes;
+        long bytesMax = Math.min(exhaustedBytesBeside(HeapGrant.totalBytes()), fittingBytes) - newBytes;
         return usedBytes() <= bytesMax || SAMPLES.usesAtMost(bytesMax - FREED_BYTES_MIN);
     }
 
@@ -91,12 +91,7 @@ public final class MeasuredHeap {
 
     /// Whether this many more bytes fit into the heap, and the process has room for it to grow that far.
     public static boolean hasRoom(long newBytes) {
-        return usesAtMost(usedBytesMax() - newBytes);
-    }
-
-    /// Like [#hasRoom(long)], but leaves room to fill the tables for which a script was charged this much.
-    public static boolean hasRoomBesideTables(long newBytes, long tableBytes) {
-        return usesAtMost(usedBytesMaxBeside(tableBytes) - newBytes);
+        return usesAtMost(usedBytesMaxBeside(HeapGrant.totalBytes()) - newBytes);
     }
 
     /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
@@ -112,10 +107,14 @@ public final class MeasuredHeap {
         return usedBytesMaxBeside(Math.min(HeapBudget.COMMANDS.usedBytes(), HeapBudget.COMMANDS.bytesMax()));
     }
 
+    private static long usedBytesMaxBeside(long grantedBytes) {
+        return Math.min(usedBytesMax(), exhaustedBytesBeside(grantedBytes));
+    }
+
     /// Leaves room for memory that running scripts were granted, and may allocate without another check. A table
     /// of booleans takes only a fifth of its charge, until it gets numbers.
-    private static long usedBytesMaxBeside(long grantedBytes) {
-        return Math.min(usedBytesMax(), EXHAUSTED_BYTES - grantedBytes / 5 * 4);
+    private static long exhaustedBytesBeside(long grantedBytes) {
+        return EXHAUSTED_BYTES - grantedBytes / 5 * 4;
     }
 
     /// The collector keeps two fifths of the heap free, and garbage makes them resident.

@@ -36,6 +36,21 @@ class MeasuredHeapTest {
     }
 
     @Test
+    void grantsAlsoApplyToLoadsAndTemporaryCopies() {
+        long halfBytes = Runtime.getRuntime().maxMemory() / 2;
+        assertTrue(MeasuredHeap.hasRoom(halfBytes));
+        var grant = new HeapGrant();
+        grant.resize(halfBytes / 4 * 5);
+        try {
+            assertFalse(MeasuredHeap.hasRoom(halfBytes));
+            assertFalse(MeasuredHeap.allowsTemporary(halfBytes));
+        } finally {
+            grant.resize(0);
+        }
+        assertTrue(MeasuredHeap.hasRoom(halfBytes));
+    }
+
+    @Test
     @Needs(PROCESS)
     void smallChargesAreRefusedBeforeALeakFillsTheHeap() throws Exception {
         SmallHeap.run(Leak.class);
