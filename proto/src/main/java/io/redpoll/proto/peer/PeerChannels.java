@@ -114,7 +114,7 @@ public final class PeerChannels {
     private NettyChannelBuilder builder(String host, int port, String request) {
         var builder = HostResolver.channelTo(host, port, lookups); // TLS begins before gRPC does
         if (isBounded) {
-            builder.intercept(new BoundedReplies())
+            builder.intercept(new BoundedReplies(), new BoundedRequests())
                     .perRpcBufferLimit(RETRY_BYTES_MAX)
                     .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
         }

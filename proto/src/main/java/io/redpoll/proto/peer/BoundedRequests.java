@@ -1,0 +1,98 @@
+package io.redpoll.proto.peer;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.MessageLite;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.redpoll.proto.process.HeapBudget;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Limits the large requests of all running calls together, because gRPC keeps a copy of each until the server reads
+/// it. A call that does not fit fails with RESOURCE_EXHAUSTED. The sender of a stream must limit its messages itself.
+final class BoundedRequests implements ClientInterceptor {
+    /// A single request may be larger.
+    static final long BYTES_MAX = Math.max(8 << 20, HeapBudget.PEERS.bytesMax());
+
+    /// Smaller requests are not counted, so that heartbeats and votes always fit.
+    private static final int FREE_BYTES = 16 << 10;
+
+    private static final AtomicLong USED_BYTES = new AtomicLong();
+
+    private static final Status REFUSAL =
+            Status.RESOURCE_EXHAUSTED.withDescription("too many large requests are in progress");
+
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        var call = next.newCall(method, options);
+        return method.getType() == MethodDescriptor.MethodType.UNARY ? new CountedCall<>(call) : call;
+    }
+
+    private static final class CountedCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
+        private volatile boolean isRefused;
+
+        @GuardedBy("this")
+        private int countedBytes;
+
+        @GuardedBy("this")
+        private boolean isClosed;
+
+        CountedCall(ClientCall<Q, R> call) {
+            super(call);
+        }
+
+        @Override
+        public void start(Listener<R> listener, Metadata headers) {
+            var releasing = new SimpleForwardingClientCallListener<>(listener) {
+                @Override
+                public void onClose(Status status, Metadata trailers) {
+                    release();
+                    super.onClose(isRefused ? REFUSAL : status, trailers);
+                }
+            };
+            super.start(releasing, headers);
+        }
+
+        @Override
+        public void sendMessage(Q request) {
+            int bytes = request instanceof MessageLite message ? message.getSerializedSize() : 0;
+            isRefused = bytes > FREE_BYTES && !tryCount(bytes);
+            if (isRefused) {
+                cancel(REFUSAL.getDescription(), null);
+            } else {
+                super.sendMessage(request);
+            }
+        }
+
+        @Override
+        public void halfClose() {
+            if (!isRefused) {
+                super.halfClose();
+            }
+        }
+
+        private synchronized boolean tryCount(int bytes) {
+            if (isClosed) {
+                return false;
+            }
+            long otherBytes = USED_BYTES.getAndAdd(bytes);
+            if (otherBytes > 0 && otherBytes + bytes > BYTES_MAX) {
+                USED_BYTES.addAndGet(-bytes);
+                return false;
+            }
+            countedBytes = bytes;
+            return true;
+        }
+
+        private synchronized void release() {
+            isClosed = true;
+            USED_BYTES.addAndGet(-countedBytes);
+        }
+    }
+}
