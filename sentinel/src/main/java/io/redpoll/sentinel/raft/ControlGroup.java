@@ -10,7 +10,6 @@ import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.sentinel.state.UnknownChangeException;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -620,8 +619,7 @@ public final class ControlGroup implements AutoCloseable {
             }
             return bytes;
         } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("this sentinel is shutting down");
+            throw RaftTransport.shuttingDown();
         }
     }
 

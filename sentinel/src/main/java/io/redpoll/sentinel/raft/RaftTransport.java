@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -57,6 +58,11 @@ final class RaftTransport implements RaftServerRpc {
 
     /// The limit for replies without a cluster map.
     private static final int REPLY_BYTES_MAX = 64 << 10;
+
+    private static final int SNAPSHOT_BYTES_MAX = 2 * StateLimits.PROCESS.stateBytesMax();
+
+    /// One permit for each byte of the snapshots that are being sent.
+    private final Semaphore snapshotCopies = new Semaphore(SNAPSHOT_BYTES_MAX, true);
 
     private final Function<Member, Channel> channels;
     private final int serverMsMax;
@@ -127,10 +133,20 @@ final class RaftTransport implements RaftServerRpc {
 
     @Override
     public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto part) throws IOException {
-        var request = to(part.getServerRequest()).setInstallSnapshot(bytes(part));
-        var reply = RaftMessages.parse(InstallSnapshotReplyProto.getDefaultInstance(), callFollower(request));
-        RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
-        return reply;
+        int permits = Math.min(part.getSerializedSize(), SNAPSHOT_BYTES_MAX);
+        try {
+            snapshotCopies.acquire(permits);
+        } catch (InterruptedException closing) {
+            throw shuttingDown();
+        }
+        try {
+            var request = to(part.getServerRequest()).setInstallSnapshot(bytes(part));
+            var reply = RaftMessages.parse(InstallSnapshotReplyProto.getDefaultInstance(), callFollower(request));
+            RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
+            return reply;
+        } finally {
+            snapshotCopies.release(permits);
+        }
     }
 
     private ByteBuffer callFollower(RaftRequest.Builder request) throws IOException {
@@ -157,9 +173,14 @@ final class RaftTransport implements RaftServerRpc {
         try {
             Thread.sleep(ms);
         } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("this sentinel is shutting down");
+            throw shuttingDown();
         }
+    }
+
+    /// Keeps the thread interrupted.
+    static InterruptedIOException shuttingDown() {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("this sentinel is shutting down");
     }
 
     @Override
@@ -209,7 +230,7 @@ final class RaftTransport implements RaftServerRpc {
                     .asReadOnlyByteBuffer();
         } catch (StatusRuntimeException failed) {
             if (Thread.currentThread().isInterrupted()) {
-                throw new InterruptedIOException("this sentinel is shutting down");
+                throw shuttingDown();
             }
             if (failed.getStatus().getCode() == Status.Code.FAILED_PRECONDITION) {
                 throw new SetConfigurationException(

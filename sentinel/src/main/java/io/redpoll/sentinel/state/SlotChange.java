@@ -6,8 +6,9 @@ import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.SetSlot;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotMove;
+import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -109,16 +110,8 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
     /// Called after any change of the map. Ends moves that have lost their source, their target or their slot, and
     /// clears the "moved away" mark of slots that a shard owns again.
     void tidy() {
-        var slotsByShard = new HashMap<String, BitSet>();
-        var left = map.getMovesList().stream()
-                .filter(move -> move.getSlot() >= 0)
-                .filter(move -> slotsByShard
-                        .computeIfAbsent(move.getSource(), this::slotsOf)
-                        .get(move.getSlot()))
-                .filter(move -> shards.exists(move.getTarget()))
-                .toList();
-        if (left.size() < map.getMovesCount()) {
-            map.clearMoves().addAllMoves(left);
+        if (map.getMovesCount() > 0) {
+            endLostMoves();
         }
         for (int i = 0; i < map.getShardsCount(); i++) {
             var shard = map.getShards(i);
@@ -134,11 +127,22 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         }
     }
 
-    private BitSet slotsOf(String shardId) {
-        return SlotRanges.of(map.getShardsList().stream()
-                .filter(shard -> shard.getId().equals(shardId))
-                .flatMap(shard -> shard.getSlotsList().stream())
-                .toList());
+    private void endLostMoves() {
+        var owners = new String[HashSlot.COUNT];
+        var ids = new HashSet<String>();
+        for (var shard : map.getShardsList()) {
+            ids.add(shard.getId());
+            shard.getSlotsList().stream()
+                    .filter(SlotRanges::isValid)
+                    .forEach(range -> Arrays.fill(owners, range.getFirst(), range.getLast() + 1, shard.getId()));
+        }
+        var left = map.getMovesList().stream()
+                .filter(move -> move.getSlot() >= 0 && move.getSlot() < HashSlot.COUNT)
+                .filter(move -> move.getSource().equals(owners[move.getSlot()]) && ids.contains(move.getTarget()))
+                .toList();
+        if (left.size() < map.getMovesCount()) {
+            map.clearMoves().addAllMoves(left);
+        }
     }
 
     private @Nullable ShardEntry ownerOf(int slot) {

@@ -3,6 +3,7 @@ package io.redpoll.sentinel.state;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
+import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
@@ -13,12 +14,16 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SetSlot;
+import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.SlotRange;
+import io.redpoll.proto.rpc.SlotTransfer;
 import io.redpoll.proto.rpc.TransferSlots;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /// Limits the growth of the state. The leader checks an entry before it enters the log. Applying an entry refuses
 /// nothing for its size, so sentinels with other versions or heaps still get the same state. A state that exceeds
@@ -47,7 +52,7 @@ public record StateLimits(long heapBytes) {
     private static final int NODE_ENTRY_BYTES_MAX = 8 << 10;
 
     /// The leader holds a request for each member, with entries or with a copy of the state.
-    private static final int MEMBER_BYTES = 2 << 20;
+    private static final int MEMBER_BYTES = 4 << 20;
 
     /// Five sentinels can always replace five others.
     private static final int MEMBERS_MIN = 10;
@@ -176,6 +181,10 @@ public record StateLimits(long heapBytes) {
         if (growth.exceeds(SENTINELS_MAX, state -> state.getMap().getSentinelsCount())) {
             return Optional.of("a group has at most " + SENTINELS_MAX + " sentinels");
         }
+        if (growth.exceeds(HashSlot.COUNT, state -> ownedSlots(state.getMap()))
+                || growth.exceeds(HashSlot.COUNT, state -> movingSlots(state.getMap()))) {
+            return Optional.of("the map has more than " + HashSlot.COUNT + " slots");
+        }
         if (growth.exceeds(SERIALIZED_BYTES_MAX, ControlSnapshot::getSerializedSize)) {
             return Optional.of("the state of the sentinels would exceed " + SERIALIZED_BYTES_MAX + " bytes");
         }
@@ -193,6 +202,21 @@ public record StateLimits(long heapBytes) {
         boolean isTooLarge = growth.exceeds(heapBytes / 6, StateLimits::bytesOf)
                 || growth.exceeds(heapBytes / 5, StateLimits::mapBytesOnNodes);
         return isTooLarge ? heapTooSmall("more data") : Optional.empty();
+    }
+
+    private static long ownedSlots(ClusterMap map) {
+        return slots(map.getShardsList().stream().map(ShardEntry::getSlotsList));
+    }
+
+    private static long movingSlots(ClusterMap map) {
+        return map.getMovesCount() + slots(map.getTransfersList().stream().map(SlotTransfer::getSlotsList));
+    }
+
+    /// A slot counts each time that it occurs.
+    private static long slots(Stream<List<SlotRange>> ranges) {
+        return ranges.flatMap(List::stream)
+                .mapToLong(range -> 1 + Math.abs((long) range.getLast() - range.getFirst()))
+                .sum();
     }
 
     /// The size of the map as nodes measure it, once its transfers have ended. A node with the same heap accepts a

@@ -52,6 +52,23 @@ class StateLimitsTest {
     }
 
     @Test
+    void snapshotThatRepeatsSlotsIsRefused() {
+        var all = SlotRanges.range(0, 16_383);
+        var valid = ControlSnapshot.newBuilder();
+        valid.getMapBuilder().addShardsBuilder().addSlots(all);
+        valid.getMapBuilder().addTransfersBuilder().addSlots(all);
+        var twoOwners = valid.clone();
+        twoOwners.getMapBuilder().addShardsBuilder().addSlots(SlotRanges.range(7, 7));
+        var twoTargets = valid.clone();
+        twoTargets.getMapBuilder().addMovesBuilder().setSlot(7);
+
+        var refusal = Optional.of("the map has more than 16384 slots");
+        assertEquals(Optional.empty(), SMALL.overload(state.snapshot(), valid.build()));
+        assertEquals(refusal, SMALL.overload(state.snapshot(), twoOwners.build()));
+        assertEquals(refusal, SMALL.overload(state.snapshot(), twoTargets.build()));
+    }
+
+    @Test
     void settingsAreLimited() {
         var settings = Settings.newBuilder().setAuthPass("x".repeat(4_000));
         fill(i -> ControlEntry.newBuilder()
