@@ -28,6 +28,12 @@ final class ChunkChain {
     private static final int COUNT = 16;
     private static final int CHUNKS = 24;
 
+    /// A chunk shrinks if it is this many times as large as its content. More than 2, because it grows by doubling.
+    private static final int SPARSE_FACTOR = 3;
+
+    /// The same near the ceiling, where a new block needs memory at once, while the old one may only leave a gap.
+    private static final int NEARLY_EMPTY_FACTOR = 16;
+
     private final SlabCache cache;
     private long home;
     private int bytesMax;
@@ -166,6 +172,13 @@ final class ChunkChain {
                 : chunk;
     }
 
+    /// A replay divides a list into other chunks than its master. So the room must not depend much on former contents.
+    private void fitIfSparse(long chunk, int factor) {
+        if (ListChunk.usedBytes(chunk) < ListChunk.bytes(chunk) / factor) {
+            fit(chunk);
+        }
+    }
+
     private long resize(long chunk, int bytes, boolean inFront) {
         long resized = ListChunk.create(cache, bytes, inFront);
         ListChunk.copy(chunk, resized, inFront);
@@ -181,9 +194,11 @@ final class ChunkChain {
             drop(end);
         } else if (atHead) {
             ListChunk.removeFirst(end, 1);
+            fitIfSparse(end, SPARSE_FACTOR);
         } else {
             long listpack = ListChunk.listpack(end);
             Listpack.remove(listpack, Listpack.last(listpack), 1);
+            fitIfSparse(end, SPARSE_FACTOR);
         }
         add(-1);
     }
@@ -292,6 +307,8 @@ final class ChunkChain {
         Listpack.replace(listpack, listpack + offset, value);
         if (ListChunk.bytes(roomy) > bytesMax) {
             fit(roomy);
+        } else {
+            fitIfSparse(roomy, SPARSE_FACTOR);
         }
     }
 
@@ -333,7 +350,8 @@ final class ChunkChain {
     /// @param withPrevious whether to look at the previous neighbour instead of the next one
     void tidy(long chunk, boolean withPrevious) {
         if (MemoryCeiling.PROCESS.isNear() || MemoryCeiling.PROCESS.isOverbooked()) {
-            return; // a new block needs memory at once, while the old one may only leave a gap
+            fitIfSparse(chunk, NEARLY_EMPTY_FACTOR);
+            return;
         }
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
         if (other == 0 || !isLittle(chunk, other)) {

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// [SegmentedHashTable] explains how segments grow.
 final class KeyTable {
-    /// The record of a longer key does not shrink. Otherwise one command could copy the key for each of its elements.
+    /// The record of a longer key shrinks only when half of it is free. Otherwise one command could copy the key for
+    /// each of its elements.
     private static final int COPIED_KEY_BYTES_MAX = 4 << 10;
 
     private final Access access;
@@ -233,7 +234,7 @@ final class KeyTable {
         long options = KeyRecord.options(keyLength, valueLength, expires, hasSpare);
         long bytes = KeyRecord.bytes(options, keyLength, valueLength);
         boolean fits = hasSpare
-                ? bytes <= KeyRecord.bytes(record)
+                ? bytes <= KeyRecord.bytes(record) && bytes > KeyRecord.bytes(record) / 2
                 : options == before && SizeClass.of(bytes) == SizeClass.of(KeyRecord.bytes(record));
         if (!fits || (hasSpare && isCopiedWithoutSpare(record, valueLength))) {
             access.copying(record);
