@@ -47,8 +47,9 @@ public final class ProducerIds {
         Memory.putLong(at, Memory.getLong(at) + 1);
     }
 
+    /// @param entryMs unsigned, so that the expired ids of a producer are always its first ones
     private boolean isOld(long block, long entryMs) {
-        return entryMs + 1000L * Memory.getInt(block + StreamProducers.SECONDS) <= streams.nowMs();
+        return entryMs >= 0 && entryMs <= streams.nowMs() - 1000L * Memory.getInt(block + StreamProducers.SECONDS);
     }
 
     /// Records the producer's id for an entry. The producer must not have this id yet, unless it has expired.

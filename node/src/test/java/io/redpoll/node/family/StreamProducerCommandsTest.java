@@ -117,6 +117,19 @@ class StreamProducerCommandsTest {
                 """);
     }
 
+    @Test
+    void idOfAnEntryFarInTheFutureDoesNotExpire() throws IOException {
+        try (var node = TestServers.start();
+                var peer = new RespClient(node.port())) {
+            for (var entry : new String[] {"9223372036854775807-1", "9223372036854775808-1"}) {
+                peer.ask("XADD s " + entry + " f v");
+                peer.ask("XIDMPRECORD s p a" + entry + " " + entry);
+
+                assertEquals("$" + entry, peer.ask("XADD s IDMP p a" + entry + " * f v"));
+            }
+        }
+    }
+
     /// In a RESTORE, a later removal would move all producers that were added since.
     @Test
     void expiredProducerAtTheEndIsForgottenBeforeTheNextIsAdded() throws IOException {
