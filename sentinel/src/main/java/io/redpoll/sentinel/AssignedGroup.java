@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -125,6 +126,8 @@ record AssignedGroup(Member self, List<Member> others) {
     private static final class Waiting extends AttachmentGrpc.AttachmentImplBase {
         private final Member self;
         private final Assignment assignment;
+        private final ReentrantLock saving = new ReentrantLock();
+        private List<Member> saved = List.of();
 
         Waiting(Member self, Assignment assignment) {
             this.self = self;
@@ -154,13 +157,32 @@ record AssignedGroup(Member self, List<Member> others) {
                 return;
             }
             try {
-                assignment.to(others);
+                if (!tryAssign(others)) {
+                    replies.onError(Status.UNAVAILABLE
+                            .withDescription("this sentinel is not waiting to be attached")
+                            .asRuntimeException());
+                    return;
+                }
                 replies.onNext(EnterReply.getDefaultInstance());
                 replies.onCompleted();
             } catch (IOException failed) {
                 replies.onError(Status.INTERNAL
                         .withDescription("the members of the group cannot be saved: " + failed.getMessage())
                         .asRuntimeException());
+            }
+        }
+
+        /// Only the first request is saved, because the sentinel then goes on to use its directory.
+        private boolean tryAssign(List<Member> others) throws IOException {
+            saving.lock();
+            try {
+                if (saved.isEmpty()) {
+                    assignment.to(others);
+                    saved = others;
+                }
+                return saved.equals(others);
+            } finally {
+                saving.unlock();
             }
         }
     }

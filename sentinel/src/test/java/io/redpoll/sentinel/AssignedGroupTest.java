@@ -3,6 +3,7 @@ package io.redpoll.sentinel;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
 import io.redpoll.proto.peer.PeerChannels;
@@ -20,6 +21,9 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +58,43 @@ class AssignedGroupTest {
 
     @Test
     void addressThatCouldNotBeReadAgainIsNotSaved() throws Exception {
+        whileWaiting((stub, _) -> {
+            assertThrows(StatusRuntimeException.class, () -> stub.enter(request("a\nb", 1)));
+            assertNull(AssignedGroup.read(directory));
+        });
+    }
+
+    @Test
+    void onlyOneOfConcurrentRequestsIsSaved() throws Exception {
+        whileWaiting((stub, assigned) -> {
+            var accepted = new ConcurrentLinkedQueue<Member>();
+            try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+                for (int port = 1; port <= 30; port++) {
+                    var other = new Member(OTHER.host(), port);
+                    var _ = threads.submit(() -> {
+                        var _ = stub.enter(request(other.host(), other.port()));
+                        accepted.add(other);
+                    });
+                }
+            }
+
+            assertEquals(assigned.get(), AssignedGroup.read(directory));
+            assertTrue(assigned.get().others().containsAll(accepted), accepted.toString());
+        });
+    }
+
+    private static EnterRequest request(String host, int port) {
+        return EnterRequest.newBuilder()
+                .addOthers(GroupPeer.newBuilder().setHost(host).setPort(port))
+                .build();
+    }
+
+    @FunctionalInterface
+    private interface Operator {
+        void run(AttachmentGrpc.AttachmentBlockingStub stub, Future<AssignedGroup> assigned) throws Exception;
+    }
+
+    private void whileWaiting(Operator operator) throws Exception {
         var self = new Member("127.0.0.1", Ports.take());
         var channel = PeerChannels.anonymous().to(self.host(), self.port()).build();
         try (var port = new PeerPort(self)) {
@@ -65,12 +106,7 @@ class AssignedGroupTest {
             Await.until(
                     "it waits",
                     () -> stub.release(ReleaseRequest.getDefaultInstance()).hasSelf());
-            var request = EnterRequest.newBuilder()
-                    .addOthers(GroupPeer.newBuilder().setHost("a\nb").setPort(1))
-                    .build();
-
-            assertThrows(StatusRuntimeException.class, () -> stub.enter(request));
-            assertNull(AssignedGroup.read(directory));
+            operator.run(stub, waiting);
             waiting.cancel(true);
         } finally {
             channel.shutdownNow();
