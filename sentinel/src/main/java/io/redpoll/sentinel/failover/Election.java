@@ -158,6 +158,11 @@ public final class Election {
         return ballot.epoch();
     }
 
+    /// The versions of the shard that this election keeps on the heap.
+    List<Shard> keptShards() {
+        return List.of(ballot.shard(), appointed);
+    }
+
     /// Null until the election is over.
     public @Nullable Result result() {
         return result;

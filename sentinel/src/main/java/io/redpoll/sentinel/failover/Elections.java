@@ -111,7 +111,7 @@ final class Elections implements Election.Coordinator {
         var election = new Election(this, requests, events, clock, shard, candidacy);
         for (election.tick(); election.result() == null; election.tick()) {
             var now = group.state().shard(shard.name()).orElse(null);
-            if (now == null || isObsolete(shard, election.epoch(), now)) {
+            if (now == null || isObsolete(shard, election.keptShards(), election.epoch(), now)) {
                 throw new IOException("the master was removed or has changed during the election");
             }
             requests.deliverReply();
@@ -121,11 +121,16 @@ final class Elections implements Election.Coordinator {
 
     /// Whether to give up an election. A master can claim a lease of weeks, so elections would pile up, each with
     /// nodes that no longer count towards the limits of the state.
-    static boolean isObsolete(Shard atStart, long electionEpoch, Shard now) {
+    static boolean isObsolete(Shard atStart, List<Shard> kept, long electionEpoch, Shard now) {
         return now.epoch() < atStart.epoch()
                 || now.epoch() > electionEpoch
-                || atStart.nodes().size() > 2 * now.nodes().size() + 1
-                || atStart.entry().getSerializedSize() > 2 * now.entry().getSerializedSize() + SMALL_SHARD_BYTES;
+                || isMuchLarger(atStart, now)
+                || kept.stream().anyMatch(later -> isMuchLarger(later, now));
+    }
+
+    private static boolean isMuchLarger(Shard kept, Shard now) {
+        return kept.nodes().size() > 2 * now.nodes().size() + 1
+                || kept.entry().getSerializedSize() > 2 * now.entry().getSerializedSize() + SMALL_SHARD_BYTES;
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
+import io.redpoll.proto.rpc.Monitored;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SetSlot;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -136,13 +137,17 @@ public record StateLimits(long heapBytes) {
         return new StateLimits(heapBytes * 3 / 2).excess(before, after, ControlEntry.getDefaultInstance());
     }
 
-    /// Describes a text or node that is too large, or a port that is out of range; empty if there is none.
+    /// Describes a text, node or master that is too large, or a port that is out of range; empty if there is none.
     public static Optional<String> invalidField(Message message) {
         if (message instanceof ChangeUsers || message instanceof ClusterUsers) {
             return Optional.empty(); // the rules of a user may be long
         }
         if (message instanceof NodeEntry && ParsedSize.of(message) > NODE_ENTRY_BYTES_MAX) {
             return Optional.of("the entry of a node is too large");
+        }
+        if (message instanceof Monitored master
+                && ParsedSize.of(master.getShard()) > NODE_ENTRY_BYTES_MAX * (1L + master.getNodesCount())) {
+            return Optional.of("the entry of a master is too large");
         }
         for (var field : message.getAllFields().entrySet()) {
             for (var value : values(field.getValue())) {

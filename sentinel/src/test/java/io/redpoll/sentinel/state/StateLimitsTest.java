@@ -68,6 +68,20 @@ class StateLimitsTest {
         assertEquals(refusal, SMALL.overload(state.snapshot(), twoTargets.build()));
     }
 
+    /// Elections and other tasks keep the entry, even if the state has a smaller one by then.
+    @Test
+    void largeEntryOfAMasterIsRefused() {
+        var merge = Merge.newBuilder();
+        var shard = merge.addMonitoredBuilder().getShardBuilder().setName("m");
+        for (int slot = 0; slot < 1_000; slot++) {
+            shard.addSlots(SlotRanges.range(slot, slot));
+        }
+
+        assertEquals(
+                Optional.of("the entry of a master is too large"),
+                SMALL.refusal(state, ControlEntry.newBuilder().setMerge(merge).build()));
+    }
+
     @Test
     void settingsAreLimited() {
         var settings = Settings.newBuilder().setAuthPass("x".repeat(4_000));
