@@ -310,6 +310,6 @@ public final class Sentinel implements AutoCloseable {
         } catch (IOException failed) {
             log.warning("Closing failed: " + failed.getMessage());
         }
-        Runtime.getRuntime().halt(0);
+        Runtime.getRuntime().halt(sentinel.exitStatus());
     }
 }

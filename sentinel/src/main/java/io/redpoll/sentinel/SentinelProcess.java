@@ -19,6 +19,7 @@ final class SentinelProcess implements AutoCloseable {
     private @Nullable Sentinel sentinel;
 
     private boolean isReleased;
+    private volatile int exitStatus;
 
     SentinelProcess(SentinelConfig config, SentinelLog log, LoopWatch loops) {
         this.config = config;
@@ -55,10 +56,20 @@ final class SentinelProcess implements AutoCloseable {
             start();
         } catch (IOException failed) {
             log.warning("Fatal: " + failed.getMessage());
-            System.exit(FAILED);
+            fail();
         } catch (InterruptedException ended) {
-            System.exit(FAILED);
+            fail();
         }
+    }
+
+    private void fail() {
+        exitStatus = FAILED;
+        System.exit(FAILED);
+    }
+
+    /// The status with which the process must end: 0 unless a restart has failed.
+    int exitStatus() {
+        return exitStatus;
     }
 
     private synchronized void awaitStart() throws InterruptedException {
