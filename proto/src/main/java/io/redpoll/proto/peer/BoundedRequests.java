@@ -12,10 +12,12 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.redpoll.proto.process.HeapBudget;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Limits the large requests of all running calls together, because gRPC keeps a copy of each until the server reads
-/// it. A call that does not fit fails with RESOURCE_EXHAUSTED. The sender of a stream must limit its messages itself.
+/// Limits the large requests of running calls, because gRPC keeps a copy of each until the server reads it. A call that
+/// does not fit fails with RESOURCE_EXHAUSTED. The sender of a stream must limit its messages itself.
 final class BoundedRequests implements ClientInterceptor {
     /// A single request may be larger.
     static final long BYTES_MAX = Math.max(8 << 20, HeapBudget.PEERS.bytesMax());
@@ -23,7 +25,8 @@ final class BoundedRequests implements ClientInterceptor {
     /// Smaller requests are not counted, so that heartbeats and votes always fit.
     private static final int FREE_BYTES = 16 << 10;
 
-    private static final AtomicLong USED_BYTES = new AtomicLong();
+    /// By service, so that nodes which do not read cannot hold up the entries of Raft.
+    private static final Map<String, AtomicLong> USED_BYTES = new ConcurrentHashMap<>();
 
     private static final Status REFUSAL =
             Status.RESOURCE_EXHAUSTED.withDescription("too many large requests are in progress");
@@ -31,10 +34,15 @@ final class BoundedRequests implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
         var call = next.newCall(method, options);
-        return method.getType() == MethodDescriptor.MethodType.UNARY ? new CountedCall<>(call) : call;
+        if (method.getType() != MethodDescriptor.MethodType.UNARY) {
+            return call;
+        }
+        return new CountedCall<>(
+                call, USED_BYTES.computeIfAbsent(String.valueOf(method.getServiceName()), _ -> new AtomicLong()));
     }
 
     private static final class CountedCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
+        private final AtomicLong usedBytes;
         private volatile boolean isRefused;
 
         @GuardedBy("this")
@@ -43,8 +51,9 @@ final class BoundedRequests implements ClientInterceptor {
         @GuardedBy("this")
         private boolean isClosed;
 
-        CountedCall(ClientCall<Q, R> call) {
+        CountedCall(ClientCall<Q, R> call, AtomicLong usedBytes) {
             super(call);
+            this.usedBytes = usedBytes;
         }
 
         @Override
@@ -81,9 +90,9 @@ final class BoundedRequests implements ClientInterceptor {
             if (isClosed) {
                 return false;
             }
-            long otherBytes = USED_BYTES.getAndAdd(bytes);
+            long otherBytes = usedBytes.getAndAdd(bytes);
             if (otherBytes > 0 && otherBytes + bytes > BYTES_MAX) {
-                USED_BYTES.addAndGet(-bytes);
+                usedBytes.addAndGet(-bytes);
                 return false;
             }
             countedBytes = bytes;
@@ -92,7 +101,7 @@ final class BoundedRequests implements ClientInterceptor {
 
         private synchronized void release() {
             isClosed = true;
-            USED_BYTES.addAndGet(-countedBytes);
+            usedBytes.addAndGet(-countedBytes);
         }
     }
 }
