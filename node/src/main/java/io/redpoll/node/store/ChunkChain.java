@@ -305,11 +305,20 @@ final class ChunkChain {
         long roomy = growth > 0 ? room(chunk, growth, false) : chunk;
         long listpack = ListChunk.listpack(roomy);
         Listpack.replace(listpack, listpack + offset, value);
-        if (ListChunk.bytes(roomy) > bytesMax) {
-            fit(roomy);
+        long merged = growth < 0 ? mergeWithNeighbours(roomy) : roomy;
+        if (ListChunk.bytes(merged) > bytesMax) {
+            fit(merged);
         } else {
-            fitIfSparse(roomy, SPARSE_FACTOR);
+            fitIfSparse(merged, SPARSE_FACTOR);
         }
+    }
+
+    /// Returns the chunk that then has the elements of this one.
+    private long mergeWithNeighbours(long chunk) {
+        long next = ListChunk.next(chunk);
+        long merged = fitTogether(chunk, next, bytesMax / 2) ? join(chunk, next) : chunk;
+        long previous = ListChunk.previous(merged);
+        return fitTogether(merged, previous, bytesMax / 2) ? join(previous, merged) : merged;
     }
 
     /// Removes at most `countMax` elements of a chunk that are equal to a value. An empty chunk is removed; a small one
@@ -349,30 +358,29 @@ final class ChunkChain {
     ///
     /// @param withPrevious whether to look at the previous neighbour instead of the next one
     void tidy(long chunk, boolean withPrevious) {
-        if (MemoryCeiling.PROCESS.isNear() || MemoryCeiling.PROCESS.isOverbooked()) {
-            fitIfSparse(chunk, NEARLY_EMPTY_FACTOR);
-            return;
-        }
+        boolean isShort = MemoryCeiling.PROCESS.isNear() || MemoryCeiling.PROCESS.isOverbooked();
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
-        if (other == 0 || !isLittle(chunk, other)) {
-            fit(chunk);
-        } else if (withPrevious) {
-            join(other, chunk);
+        if (fitTogether(chunk, other, bytesMax / (isShort ? NEARLY_EMPTY_FACTOR : 2))) {
+            long joined = withPrevious ? join(other, chunk) : join(chunk, other);
+            fitIfSparse(joined, NEARLY_EMPTY_FACTOR);
         } else {
-            join(chunk, other);
+            fitIfSparse(chunk, isShort ? NEARLY_EMPTY_FACTOR : 1);
         }
     }
 
-    private boolean isLittle(long one, long other) {
-        return (long) ListChunk.usedBytes(one) + ListChunk.usedBytes(other) <= bytesMax / 2
+    /// @param other 0 if there is none
+    private boolean fitTogether(long one, long other, int bytes) {
+        return other != 0
+                && (long) ListChunk.usedBytes(one) + ListChunk.usedBytes(other) <= bytes
                 && ListChunk.count(one) + (long) ListChunk.count(other) <= entriesMax;
     }
 
-    private void join(long chunk, long next) {
+    private long join(long chunk, long next) {
         long other = ListChunk.listpack(next);
         long joined = room(chunk, Listpack.bytes(other) - Listpack.EMPTY_BYTES, false);
         Listpack.append(ListChunk.listpack(joined), other);
         drop(next);
+        return joined;
     }
 
     /// Moves chunks out of regions that are being emptied, about `count` of them.

@@ -320,14 +320,16 @@ public final class Lists {
     private long removeChained(boolean fromHead, long countMax, Slice wanted) {
         long count = 0;
         long chunk = fromHead ? ChunkChain.head(value()) : ChunkChain.tail(value());
-        while (chunk != 0 && count < countMax) {
+        boolean followsChange = false;
+        while (chunk != 0 && (count < countMax || followsChange)) {
             long beyond = fromHead ? ListChunk.next(chunk) : ListChunk.previous(chunk);
             int before = ListChunk.count(chunk);
             int gone = chain.removeEqual(chunk, fromHead, countMax - count, wanted);
             count += gone;
-            if (gone > 0 && gone < before) {
+            if ((gone > 0 || followsChange) && gone < before) {
                 chain.tidy(chunk, fromHead);
             }
+            followsChange = gone > 0;
             chunk = beyond;
         }
         return count;

@@ -30,6 +30,22 @@ class UnusedRoomTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void smallChunksMergeWhenTheElementsBetweenThemAreGone(boolean areReplaced) throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port())) {
+            for (int i = 0; i < 200; i++) {
+                client.ask("RPUSH l " + LONG + " 1");
+            }
+            for (int i = 0; i < 200; i++) {
+                client.ask(areReplaced ? "LSET l " + 2 * i + " 2" : "LREM l 1 " + LONG);
+            }
+
+            assertUsesAtMost(3_000, client, "l");
+        }
+    }
+
     @Test
     void recordWithALongKeyShrinks() throws IOException {
         try (var node = TestServers.start("--hash-max-listpack-value", "10000");
