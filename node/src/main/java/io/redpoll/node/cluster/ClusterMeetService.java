@@ -43,6 +43,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Level;
@@ -82,6 +83,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX, true);
 
     private final MembershipLock membership = new MembershipLock();
+
+    /// Held while slots are taken from their owners, which needs a set of slots for each owner.
+    private final ReentrantLock unassigning = new ReentrantLock();
 
     /// One at a time, because each keeps a map and a connection to each of its nodes.
     private final Semaphore dissolutions = new Semaphore(1);
@@ -511,9 +515,15 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         }
         awaitNewestMap();
         if (remove) {
-            return unassign(SlotRanges.of(slots));
+            unassigning.lockInterruptibly();
+            try {
+                return unassign(SlotRanges.of(slots));
+            } finally {
+                unassigning.unlock();
+            }
         }
-        for (int slot : SlotRanges.of(slots).stream().toArray()) {
+        var wanted = SlotRanges.of(slots);
+        for (int slot = wanted.nextSetBit(0); slot >= 0; slot = wanted.nextSetBit(slot + 1)) {
             var failure = formerSlots.deleteCopies(slot, state.slots().self());
             if (failure != null) {
                 return failure;
