@@ -17,10 +17,12 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -56,6 +58,9 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// One permit for each thread that starts or stops the sentinel. A start may wait for ever.
     private final Semaphore threads = new Semaphore(THREADS_MAX);
+
+    /// The map of the last call of [#resume(ClusterMap)], while a thread works on it or on an earlier one.
+    private final AtomicReference<@Nullable ClusterMap> mapToResume = new AtomicReference<>();
 
     /// Whether another call of [#mapChanged] is scheduled. Used only by the map's thread.
     private boolean isCheckScheduled;
@@ -102,8 +107,19 @@ public final class SentinelHosting implements AutoCloseable {
     ///
     /// @param kept the last map that this node was sent
     void resume(ClusterMap kept) {
-        if (Files.exists(directory)) {
-            Thread.ofVirtual().name("embedded sentinel").start(() -> resumeNow(kept));
+        if (Files.exists(directory) && mapToResume.getAndSet(kept) == null) {
+            Thread.ofVirtual().name("embedded sentinel").start(this::resumeLatest);
+        }
+    }
+
+    private void resumeLatest() {
+        var kept = Objects.requireNonNull(mapToResume.get());
+        try {
+            resumeNow(kept);
+        } finally {
+            if (!mapToResume.compareAndSet(kept, null)) {
+                Thread.ofVirtual().name("embedded sentinel").start(this::resumeLatest);
+            }
         }
     }
 
