@@ -128,7 +128,7 @@ final class Elections implements Election.Coordinator {
                 || kept.stream().anyMatch(later -> isMuchLarger(later, now));
     }
 
-    private static boolean isMuchLarger(Shard kept, Shard now) {
+    static boolean isMuchLarger(Shard kept, Shard now) {
         return kept.nodes().size() > 2 * now.nodes().size() + 1
                 || kept.entry().getSerializedSize() > 2 * now.entry().getSerializedSize() + SMALL_SHARD_BYTES;
     }

@@ -11,6 +11,7 @@ import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.RpcChannels;
+import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import java.util.Collection;
 import java.util.Comparator;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The first half of a planned change of the master: writes are paused until the successor has the whole journal. The
@@ -38,6 +40,7 @@ final class HandOver {
     /// `replica-priority` decides only among replicas that are at most this many bytes behind the best one.
     private static final long CATCH_UP_BYTES_MAX = 1 << 20;
 
+    private final Supplier<ControlState> state;
     private final RpcChannels channels;
     private final HandOverRequest request;
     private final MonotonicClock clock;
@@ -46,7 +49,8 @@ final class HandOver {
     private String obstacle = "";
     private String loss = "";
 
-    HandOver(RpcChannels channels, HandOverRequest request, MonotonicClock clock) {
+    HandOver(Supplier<ControlState> state, RpcChannels channels, HandOverRequest request, MonotonicClock clock) {
+        this.state = state;
         this.channels = channels;
         this.request = request;
         this.clock = clock;
@@ -180,7 +184,14 @@ final class HandOver {
                         .thenComparingLong(status -> status.getPosition().getOffset()));
     }
 
+    /// Asks no node of a shard that was removed or has shrunk, because it does not count towards the limits any more.
     private Optional<StatusReply> status(Shard shard, NodeEntry node) {
+        if (state.get()
+                .shard(shard.name())
+                .filter(now -> !Elections.isMuchLarger(shard, now))
+                .isEmpty()) {
+            return Optional.empty();
+        }
         try {
             return Optional.of(channels.node(shard, node, ANSWER_MS_MAX).status(StatusRequest.getDefaultInstance()));
         } catch (StatusRuntimeException unanswered) {

@@ -292,7 +292,7 @@ public final class ShardSupervisors {
         }
         var name = shard.get().name();
         try {
-            var handOver = new HandOver(channels, request, clock);
+            var handOver = new HandOver(group::state, channels, request, clock);
             var reason = supervisor(name).handOver(handOver);
             counts.handedOver(reason.isEmpty());
             if (reason.isEmpty() && !handOver.loss().isEmpty()) {
