@@ -28,10 +28,11 @@ final class ChunkChain {
     private static final int COUNT = 16;
     private static final int CHUNKS = 24;
 
-    /// A chunk shrinks if it is this many times as large as its content. More than 2, because it grows by doubling.
+    /// A chunk shrinks if it is this many times as large as its content. It must exceed 2, because chunks double.
     private static final int SPARSE_FACTOR = 3;
 
-    /// The same near the ceiling, where a new block needs memory at once, while the old one may only leave a gap.
+    /// Replaces [#SPARSE_FACTOR] in LREM if memory is short. Shrinking allocates a new block at once, but freeing the
+    /// old block may return no page to the system.
     private static final int NEARLY_EMPTY_FACTOR = 16;
 
     private final SlabCache cache;

@@ -57,8 +57,8 @@ final class HyperLogLogSketch {
 
     private static final int COPY_BYTES = SPARSE_BYTES_LIMIT + 8;
 
-    /// The limit in the journal, which is also the default of Redis. A sketch that is longer already has no limit
-    /// there.
+    /// The `hll-sparse-max-bytes` of a replay, and the default of Redis. If a sketch is longer already, a replay
+    /// applies no limit to it.
     private static final int JOURNAL_BYTES_MAX = 3000;
 
     private static final long HASH_SEED = 0xadc83b19L;
