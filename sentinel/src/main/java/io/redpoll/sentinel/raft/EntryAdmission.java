@@ -1,5 +1,7 @@
 package io.redpoll.sentinel.raft;
 
+import io.redpoll.proto.peer.ParsedSize;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
@@ -144,6 +146,11 @@ final class EntryAdmission {
         }
         if (entry.hasConfigure() && isForRemovedMaster(entry.getConfigure())) {
             return refusal(request, "No such master with that name");
+        }
+        // Running tasks can keep data that the state has dropped, and the limits of the state do not count it.
+        long parsedBytes = ParsedSize.of(entry);
+        if (!MeasuredHeap.allowsGrowth(parsedBytes, parsedBytes)) {
+            return askAgain(request);
         }
         var reason = LIMITS.refusal(state.get(), entry);
         if (reason.isEmpty()) {
