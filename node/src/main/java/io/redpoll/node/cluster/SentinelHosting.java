@@ -189,10 +189,11 @@ public final class SentinelHosting implements AutoCloseable {
                         .getMap(GetMapRequest.getDefaultInstance());
                 if (theirs.getVersion() > newest.getVersion()
                         && !(control.isMember() && control.isOfAnotherCluster(theirs))) {
+                    MapCheck.check(theirs);
                     newest = theirs;
                 }
-            } catch (StatusRuntimeException unanswered) {
-                // The other sentinel is starting as well, or is down.
+            } catch (StatusRuntimeException | IllegalArgumentException noMap) {
+                // The other sentinel is starting as well, is down, or has a map that this node cannot use.
             } finally {
                 channel.shutdownNow();
             }
