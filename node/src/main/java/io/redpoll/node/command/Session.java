@@ -172,7 +172,7 @@ public final class Session {
         if (isReplyRefused) {
             // The command continues, and its reply is dropped. Errors and invalidations are written between commands:
             // then all output is dropped, because the connection is being closed.
-            reply.truncate(Math.clamp(replyStart, 0, reply.size()));
+            reply.truncate(replyStart);
         }
     }
 

@@ -108,9 +108,9 @@ public final class RespWriter {
         return base;
     }
 
-    /// Removes everything after the first `size` bytes.
+    /// Removes everything after the first `size` bytes. Does nothing if there are fewer, as after [#take()].
     public void truncate(int size) {
-        at = base + size;
+        at = base + Math.clamp(size, 0, size());
     }
 
     /// Removes everything, and frees a large buffer. For writers that are reused.

@@ -167,6 +167,20 @@ class RespWriterTest {
     }
 
     @Test
+    void truncatingNeverAddsBytes() {
+        var writer = new RespWriter(PooledByteBufAllocator.DEFAULT);
+        writer.ok();
+        int mark = writer.size();
+        writer.release();
+
+        writer.truncate(mark);
+        assertEquals(0, writer.size());
+        writer.integer(1);
+        writer.truncate(mark);
+        assertEquals(":1\r\n", taken(writer));
+    }
+
+    @Test
     void whatWasWrittenCanBeTakenBack() {
         var writer = new RespWriter(PooledByteBufAllocator.DEFAULT);
         writer.ok();
