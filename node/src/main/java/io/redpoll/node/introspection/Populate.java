@@ -7,6 +7,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.dispatch.TooManyClientsException;
+import io.redpoll.node.memory.SwappablePages;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.error.ErrorText;
@@ -36,10 +37,12 @@ final class Populate {
         if (size > VALUE_BYTES_MAX) {
             throw OUT_OF_RANGE;
         }
-        call.session().requireRoom(2 * size); // the value, and the request that contains it
+        long bufferBytes = 2 * size; // the value, and the request that contains it
+        call.session().requireRoom(bufferBytes);
+        call.memory().reserve(bufferBytes);
         try (var client = new InternalClient(dispatch);
                 var arena = Arena.ofConfined()) {
-            var padded = new Slice().point(arena.allocate(size).address(), (int) size);
+            var padded = new Slice().point(SwappablePages.allocate(size, arena), (int) size);
             populate(client, call.session().db(), count, prefix, padded);
         } catch (TooManyClientsException e) {
             throw CommandException.error(ErrorText.of(e));

@@ -142,20 +142,17 @@ public final class Reload {
         }
     }
 
+    /// Maps the pieces, so that the kernel can drop the pages of a large command if memory is short.
     private void apply(Path file, List<Integer> pieces, Keyspace loaded) throws IOException {
         try (var in = FileChannel.open(file);
                 var applier = new Applier(dispatch, loaded)) {
+            long position = 0;
             for (int length : pieces) {
                 try (var arena = Arena.ofConfined()) {
-                    var piece = arena.allocate(length);
-                    var bytes = piece.asByteBuffer();
-                    while (bytes.hasRemaining()) {
-                        if (in.read(bytes) < 0) {
-                            throw new IOException(file + " is shorter than what was written");
-                        }
-                    }
+                    var piece = in.map(FileChannel.MapMode.READ_ONLY, position, length, arena);
                     applier.applyEach(piece.address(), length);
                 }
+                position += length;
             }
         }
     }
