@@ -79,10 +79,7 @@ public final class DataDirectory implements AutoCloseable {
         var matches = new ArrayList<Match>();
         try (var directories = Files.newDirectoryStream(parent, PREFIX + "*")) {
             for (var directory : directories) {
-                var file = directory.resolve(OWNER);
-                var former = Files.isReadable(file) && isTrusted(directory, parent)
-                        ? Files.readAllLines(file)
-                        : List.<String>of();
+                var former = isTrusted(directory, parent) ? ownerOf(directory) : List.<String>of();
                 if (former.size() == owner.size()) {
                     int score = (former.getFirst().equals(owner.getFirst()) ? 2 : 0)
                             + (former.getLast().equals(owner.getLast()) ? 1 : 0);
@@ -95,6 +92,12 @@ public final class DataDirectory implements AutoCloseable {
                 .sorted(Comparator.comparingInt(Match::score).reversed().thenComparing(Match::path))
                 .map(Match::path)
                 .toList();
+    }
+
+    /// The port and the configuration file; empty if the directory has no readable record of them.
+    private static List<String> ownerOf(Path directory) throws IOException {
+        var file = directory.resolve(OWNER);
+        return Files.isReadable(file) ? Files.readAllLines(file) : List.of();
     }
 
     /// In a directory for all users, such as `/tmp`, another user could have prepared the subdirectory.
@@ -135,8 +138,11 @@ public final class DataDirectory implements AutoCloseable {
             channel.close();
             return null;
         }
-        DurableFile.write(directory.resolve(OWNER), (String.join("\n", owner) + "\n").getBytes(StandardCharsets.UTF_8));
-        DurableFile.forceDirectoryOf(directory);
+        if (!ownerOf(directory).equals(owner)) { // a start must succeed on a full disk
+            var lines = String.join("\n", owner) + "\n";
+            DurableFile.write(directory.resolve(OWNER), lines.getBytes(StandardCharsets.UTF_8));
+            DurableFile.forceDirectoryOf(directory);
+        }
         return new DataDirectory(directory, channel);
     }
 

@@ -2,8 +2,13 @@ package io.redpoll.sentinel.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.redpoll.node.config.ConfigLines;
+import io.redpoll.testing.Need;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.SmallDisk;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,6 +38,16 @@ class DataDirectoryTest {
             assertNotEquals(first.path(), second);
         }
         assertEquals(second, claimed("b.conf", 5000));
+    }
+
+    @Test
+    @Needs(Need.ROOT)
+    void sentinelFindsItsDataOnAFullDisk() throws Exception {
+        try (var _ = new SmallDisk(directory, 1)) {
+            var first = claimed("a.conf", 5000);
+            assertThrows(IOException.class, () -> Files.write(directory.resolve("other"), new byte[2 << 20]));
+            assertEquals(first, claimed("a.conf", 5000));
+        }
     }
 
     private Path claimed(String file, int port) throws Exception {
