@@ -24,6 +24,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.FileUtils;
@@ -36,6 +37,9 @@ final class FollowerAdmission {
 
     /// The heap for an entry until it is applied, without its bytes.
     private static final int UNAPPLIED_ENTRY_BYTES = 384;
+
+    /// Twice what a leader can have without a commit. A start and a stop wait until the entries are applied.
+    private static final int UNAPPLIED_ENTRIES_MAX = 2 * RaftServerConfigKeys.Write.ELEMENT_LIMIT_DEFAULT;
 
     /// Ratis has a segment and a map for each term. It keeps the place of a replaced entry as long as any entry of
     /// that term exists.
@@ -158,15 +162,15 @@ final class FollowerAdmission {
     /// Later entries do not count, so that a new leader can always replace entries that were never committed.
     private boolean hasRoomFor(List<LogEntryProto> entries, long replacedCount) throws IOException {
         forgetApplied();
-        long earlierBytes = unappliedBytes.headMap(entries.getFirst().getIndex()).values().stream()
-                .mapToLong(Integer::longValue)
-                .sum();
+        var earlier = unappliedBytes.headMap(entries.getFirst().getIndex()).values();
+        long earlierBytes = earlier.stream().mapToLong(Integer::longValue).sum();
         long terms =
                 entries.stream().mapToLong(LogEntryProto::getTerm).distinct().count();
         long newBytes = entries.stream()
                 .mapToLong(entry -> UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize())
                 .sum();
-        return earlierBytes + (terms - 1) * TERM_BYTES <= limits.heapBytes() / 2
+        return earlier.size() <= UNAPPLIED_ENTRIES_MAX
+                && earlierBytes + (terms - 1) * TERM_BYTES <= limits.heapBytes() / 2
                 && MeasuredHeap.allowsGrowth(earlierBytes + newBytes, newBytes)
                 && changes.hasRoom()
                 && (memberLists.hasRoom()

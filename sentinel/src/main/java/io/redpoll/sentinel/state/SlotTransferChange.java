@@ -6,6 +6,7 @@ import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotTransfer;
 import io.redpoll.proto.rpc.TransferSlots;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.function.Predicate;
 
 /// Transfers of whole slots, which get a new owner when the target has a copy of all their keys (CLUSTER MIGRATESLOTS).
@@ -78,13 +79,20 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
 
     /// Called after any change of the map: cancels transfers that have lost their source, their target or a slot.
     void tidy() {
-        giveUp(transfer ->
-                !shards.exists(transfer.getSource()) || !shards.exists(transfer.getTarget()) || !isOwned(transfer));
+        if (map.getTransfersCount() == 0) {
+            return;
+        }
+        var byId = new HashMap<String, ShardEntry>();
+        map.getShardsList().forEach(shard -> byId.putIfAbsent(shard.getId(), shard));
+        giveUp(transfer -> {
+            var source = byId.get(transfer.getSource());
+            return source == null || !byId.containsKey(transfer.getTarget()) || !owns(source, transfer);
+        });
     }
 
-    private boolean isOwned(SlotTransfer transfer) {
+    private static boolean owns(ShardEntry source, SlotTransfer transfer) {
         var missing = SlotRanges.of(transfer.getSlotsList());
-        missing.andNot(SlotRanges.of(shards.byId(transfer.getSource()).getSlotsList()));
+        missing.andNot(SlotRanges.of(source.getSlotsList()));
         return missing.isEmpty();
     }
 }

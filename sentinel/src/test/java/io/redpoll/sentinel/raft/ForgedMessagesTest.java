@@ -138,6 +138,21 @@ class ForgedMessagesTest {
     }
 
     @Test
+    void numberOfUnappliedEntriesIsLimited() {
+        var entry = LogEntryProto.newBuilder()
+                .setMetadataEntry(MetadataProto.newBuilder().setCommitIndex(-1));
+        assertRefused("more entries", () -> {
+            for (int first = 0; first < 10_000; first += 100) {
+                var batch = request(first, entry, -1).toBuilder();
+                for (int i = 1; i < 100; i++) {
+                    batch.addEntries(entry.setIndex(first + i));
+                }
+                forger.appendEntries(batch.build());
+            }
+        });
+    }
+
+    @Test
     void listsOfMembersCountEvenIfTheirAppendFails() throws Exception {
         var real = member.group.division().getRaftServer();
         var follower = admission((RaftServer) Proxy.newProxyInstance(
