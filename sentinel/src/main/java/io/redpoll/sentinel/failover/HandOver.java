@@ -200,8 +200,9 @@ final class HandOver {
     }
 
     private long countComplete(Shard shard) {
+        var voters = shard.voters();
         return shard.nodes().stream()
-                .filter(node -> shard.voters().contains(node.getId()))
+                .filter(node -> voters.contains(node.getId()))
                 .flatMap(node -> status(shard, node).stream())
                 .filter(StatusReply::getCaughtUp)
                 .count();

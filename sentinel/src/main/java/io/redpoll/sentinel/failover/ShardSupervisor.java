@@ -18,6 +18,7 @@ import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ final class ShardSupervisor {
     private final Function<Shard, Authority> authority;
     private final MonotonicClock clock;
     private final ReentrantLock busy = new ReentrantLock();
+    private final AtomicBoolean isStarting = new AtomicBoolean();
 
     /// The time of our last action. Older results of heartbeats do not show its effect.
     private volatile long actedAtNs;
@@ -86,7 +88,7 @@ final class ShardSupervisor {
         var target = group.state().aliasTarget(shard);
         if (target.isPresent()) {
             if (canCopy(shard, target.get()) && clock.nowNs() - retryAtNs >= 0) {
-                Thread.ofVirtual().name("supervisor of " + name).start(this::act);
+                startAction();
             }
             return target.get().epoch() == shard.epoch();
         }
@@ -98,7 +100,7 @@ final class ShardSupervisor {
                     following.settle(shard, node -> verdict(shard, node));
                 }
                 if (isKeepingDone(shard) || newShardId(shard).isPresent()) {
-                    Thread.ofVirtual().name("supervisor of " + name).start(this::act);
+                    startAction();
                 }
                 return true;
             }
@@ -112,7 +114,7 @@ final class ShardSupervisor {
                         + " cluster-cli failover --force NODE makes a replica lead with its old data");
             case ADOPT, ELECT, KEEP_MASTER, FAIL_OVER -> {
                 if (clock.nowNs() - retryAtNs >= 0) {
-                    Thread.ofVirtual().name("supervisor of " + name).start(this::act);
+                    startAction();
                 }
             }
         }
@@ -154,7 +156,15 @@ final class ShardSupervisor {
                 : verdict;
     }
 
+    /// Starts no second thread while the first one waits for a processor.
+    private void startAction() {
+        if (isStarting.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("supervisor of " + name).start(this::act);
+        }
+    }
+
     private void act() {
+        isStarting.set(false);
         if (!busy.tryLock()) {
             return;
         }

@@ -6,6 +6,7 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.StrictReplicas;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 
@@ -41,9 +42,8 @@ public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Dire
 
     /// The ids of the nodes that count in an election. In strict mode, a new replica must catch up first.
     public List<String> voters() {
-        return nodeIds().stream()
-                .filter(id -> !entry.getJoiningList().contains(id))
-                .toList();
+        var joining = new HashSet<>(entry.getJoiningList());
+        return nodeIds().stream().filter(id -> !joining.contains(id)).toList();
     }
 
     /// How many voters must answer in an election, so that every acknowledged write is on at least one of them.

@@ -190,6 +190,9 @@ public record StateLimits(long heapBytes) {
                 || growth.exceeds(HashSlot.COUNT, state -> movingSlots(state.getMap()))) {
             return Optional.of("the map has more than " + HashSlot.COUNT + " slots");
         }
+        if (growth.exceeds(0, Contradictions::count)) {
+            return Optional.of("the state would contradict itself");
+        }
         if (growth.exceeds(SERIALIZED_BYTES_MAX, ControlSnapshot::getSerializedSize)) {
             return Optional.of("the state of the sentinels would exceed " + SERIALIZED_BYTES_MAX + " bytes");
         }

@@ -25,7 +25,9 @@ import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.TransferSlots;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
@@ -66,6 +68,41 @@ class StateLimitsTest {
         assertEquals(Optional.empty(), SMALL.overload(state.snapshot(), valid.build()));
         assertEquals(refusal, SMALL.overload(state.snapshot(), twoOwners.build()));
         assertEquals(refusal, SMALL.overload(state.snapshot(), twoTargets.build()));
+    }
+
+    @Test
+    void snapshotThatContradictsItselfIsRefused() {
+        var valid = ControlSnapshot.newBuilder();
+        valid.getMapBuilder()
+                .addShardsBuilder()
+                .setName("one")
+                .setMaster("a")
+                .addReplicas("b")
+                .addJoining("b");
+        valid.getMapBuilder().addTransfersBuilder().setSource("one");
+        valid.addMonitoredBuilder()
+                .getShardBuilder()
+                .setName("m")
+                .setMaster("c")
+                .addReplicas("d");
+        List<Consumer<ControlSnapshot.Builder>> forgeries = List.of(
+                forged ->
+                        forged.getMapBuilder().addShardsBuilder().setName("two").setMaster("b"),
+                forged ->
+                        forged.getMapBuilder().addShardsBuilder().setName("one").setMaster("e"),
+                forged -> forged.getMapBuilder().addTransfersBuilder().setSource("one"),
+                forged -> forged.getMapBuilder().getShardsBuilder(0).addJoining("b"),
+                forged -> forged.addMonitoredBuilder().getShardBuilder().setName("m"),
+                forged -> forged.getMonitoredBuilder(0).getShardBuilder().addReplicas("d"),
+                forged -> forged.getMonitoredBuilder(0).getShardBuilder().addLeavingBuilder());
+
+        assertEquals(Optional.empty(), SMALL.overload(state.snapshot(), valid.build()));
+        for (var forgery : forgeries) {
+            var forged = valid.build().toBuilder();
+            forgery.accept(forged);
+            assertEquals(
+                    Optional.of("the state would contradict itself"), SMALL.overload(state.snapshot(), forged.build()));
+        }
     }
 
     /// Elections and other tasks keep the entry, even if the state has a smaller one by then.

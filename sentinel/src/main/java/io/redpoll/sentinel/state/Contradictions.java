@@ -1,0 +1,50 @@
+package io.redpoll.sentinel.state;
+
+import io.redpoll.proto.rpc.ControlSnapshot;
+import io.redpoll.proto.rpc.LeavingVoter;
+import io.redpoll.proto.rpc.Monitored;
+import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.SlotTransfer;
+import java.util.HashSet;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Finds the items that only a forged state has. The code that reads a state compares its lists with each other, and is
+/// only fast if they have no repetitions.
+final class Contradictions {
+    private Contradictions() {}
+
+    static long count(ControlSnapshot state) {
+        var map = state.getMap();
+        var monitored =
+                state.getMonitoredList().stream().map(Monitored::getShard).toList();
+        return repeated(map.getShardsList().stream().flatMap(Contradictions::members))
+                + repeated(map.getShardsList().stream().map(ShardEntry::getName))
+                + repeated(map.getTransfersList().stream().map(SlotTransfer::getSource))
+                + repeated(monitored.stream().map(ShardEntry::getName))
+                + Stream.concat(monitored.stream(), map.getShardsList().stream())
+                        .mapToLong(Contradictions::count)
+                        .sum();
+    }
+
+    private static long count(ShardEntry shard) {
+        var leaving =
+                shard.getLeavingList().stream().map(LeavingVoter::getNodeId).toList();
+        return repeated(members(shard)) + invalidMarks(shard, shard.getJoiningList()) + invalidMarks(shard, leaving);
+    }
+
+    private static Stream<String> members(ShardEntry shard) {
+        return Stream.concat(Stream.of(shard.getMaster()), shard.getReplicasList().stream());
+    }
+
+    private static long repeated(Stream<String> ids) {
+        var seen = new HashSet<String>();
+        return ids.filter(id -> !seen.add(id)).count();
+    }
+
+    /// A list may name each replica once.
+    private static long invalidMarks(ShardEntry shard, List<String> marked) {
+        var unmarked = new HashSet<>(shard.getReplicasList());
+        return marked.stream().filter(id -> !unmarked.remove(id)).count();
+    }
+}
