@@ -31,6 +31,8 @@ final class LogCheck {
     /// The last entry of the snapshot and of the segments so far.
     private TermIndex last = TermIndex.valueOf(0, -1);
 
+    private boolean hasMembersInLog;
+
     private LogCheck(Path group) {
         this.group = group;
         this.file = group;
@@ -92,6 +94,7 @@ final class LogCheck {
                     entry -> {
                         require(entry.getIndex() <= last.getIndex() + 1);
                         reached(TermIndex.valueOf(entry));
+                        hasMembersInLog |= entry.hasConfigurationEntry();
                     });
         }
     }
@@ -114,9 +117,10 @@ final class LogCheck {
         require(vote.containsKey("votedFor") && Long.parseLong(vote.getProperty("term", "")) >= last.getTerm());
     }
 
+    /// Ratis leaves the file empty on a full disk. It then takes the members from the log.
     private void readMembers() throws IOException {
         file = group.resolve("current").resolve("raft-meta.conf");
-        if (Files.exists(file)) {
+        if (Files.exists(file) && (Files.size(file) > 0 || !hasMembersInLog)) {
             var members = LogEntryProto.parseFrom(Files.readAllBytes(file))
                     .getConfigurationEntry()
                     .getPeersList();

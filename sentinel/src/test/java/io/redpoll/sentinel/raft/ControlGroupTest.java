@@ -251,6 +251,23 @@ class ControlGroupTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void memberKeepsItsLogAfterAFullDiskHasEmptiedItsListOfMembers() throws Exception {
+        RaftDirectory files;
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            member.group.propose(joining("a"));
+            files = member.group.directory();
+        }
+        Files.write(files.groupDirectory().resolve("current/raft-meta.conf"), new byte[0]);
+
+        assertEquals(Optional.empty(), files.setAsideIfDamaged());
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            member.group.catchUp();
+            assertEquals("a", member.group.state().sentinels().getFirst().getId());
+        }
+    }
+
     /// If Ratis cannot write a vote, it still renames the empty temporary file.
     @Test
     @Tag("slow")
