@@ -6,8 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Follows the HTTP/2 streams that a peer opens, and charges each until gRPC and Netty have ended it. A stream
 /// that gRPC refuses for its headers never becomes a call, so it stays charged until the connection ends.
 ///
-/// Netty's own limits do not suffice, because they apply only after the peer has acknowledged them. Runs on the
-/// connection's event loop.
+/// Runs on the connection's event loop.
 final class InboundStreams {
     // RFC 9113, sections 4.1 and 6.
     private static final int TYPE_AT = 3;

@@ -15,6 +15,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.ssl.SslContext;
 import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.net.HandshakeLimit;
@@ -166,6 +167,10 @@ public final class PeerChannels {
             context.channel().closeFuture().addListener(closed -> usage.close());
             context.pipeline().addAfter(context.name(), null, InboundFrames.fromServer(usage, !isReplication));
             context.fireChannelActive();
+            var grpc = context.pipeline().get(Http2ConnectionHandler.class);
+            if (grpc != null) { // otherwise the connection is closed
+                ClosedStreams.install(grpc.connection(), usage);
+            }
         }
     }
 

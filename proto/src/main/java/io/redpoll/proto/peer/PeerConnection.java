@@ -158,6 +158,9 @@ public final class PeerConnection {
                 var grpc = context.pipeline().get(Http2ConnectionHandler.class);
                 RequestCheck.install(PeerConnection.this, grpc);
                 CallCharges.followStreams(grpc.connection());
+                ClosedStreams.install(grpc.connection(), usage);
+                // Netty would wait until the peer has acknowledged this limit.
+                grpc.connection().remote().maxActiveStreams(PeerServer.CALLS_PER_CONNECTION_MAX);
                 context.pipeline().addLast(new BehindGrpc(context));
                 hasReplied = true;
                 context.writeAndFlush(Unpooled.copiedBuffer("+OK\r\n", StandardCharsets.US_ASCII));

@@ -53,7 +53,7 @@ public final class PeerServer implements AutoCloseable {
     /// The most connections of users that may not replicate, fail over or control. [PeerMemory] limits the others.
     private static final int OTHER_CONNECTIONS_MAX = 64;
 
-    private static final int CALLS_PER_CONNECTION_MAX = 128;
+    static final int CALLS_PER_CONNECTION_MAX = 128;
 
     /// The limit for the other users. Each call can make the server hold a copy of the cluster map.
     private static final int OTHER_CALLS_PER_CONNECTION_MAX = 8;

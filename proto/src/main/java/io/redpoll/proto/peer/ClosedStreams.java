@@ -1,0 +1,43 @@
+package io.redpoll.proto.peer;
+
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/// Charges the closed streams of a connection while an open one has unsent data. Netty's queue for flow control drops
+/// a closed stream only after the streams before it, and the peer can keep those waiting. Runs on the connection's
+/// event loop.
+final class ClosedStreams extends Http2ConnectionAdapter {
+    private final Http2RemoteFlowController flowControl;
+    private final PeerMemory.Usage usage;
+
+    /// Netty's own set cannot be visited while it closes a stream.
+    private final Set<Http2Stream> open = new LinkedHashSet<>();
+
+    private long chargedBytes;
+
+    private ClosedStreams(Http2RemoteFlowController flowControl, PeerMemory.Usage usage) {
+        this.flowControl = flowControl;
+        this.usage = usage;
+    }
+
+    static void install(Http2Connection connection, PeerMemory.Usage usage) {
+        connection.addListener(new ClosedStreams(connection.remote().flowController(), usage));
+    }
+
+    @Override
+    public void onStreamActive(Http2Stream stream) {
+        open.add(stream);
+    }
+
+    @Override
+    public void onStreamClosed(Http2Stream stream) {
+        open.remove(stream);
+        long moreBytes = open.stream().anyMatch(flowControl::hasFlowControlled) ? PeerMemory.CALL_BYTES : -chargedBytes;
+        chargedBytes += moreBytes;
+        usage.charge(moreBytes, 0);
+    }
+}
