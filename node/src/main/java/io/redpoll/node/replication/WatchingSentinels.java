@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /// The sentinels that watch this node, as they introduced themselves in their last request. In a cluster the map lists
 /// them; without a cluster, a node knows them only from these requests. Safe for any thread.
@@ -33,12 +34,11 @@ public final class WatchingSentinels {
 
     /// The stream over which a sentinel asks for the node's state.
     static final class Stream {
-        private final StreamObserver<StatusReply> replies;
+        /// Null after the end, because it keeps its whole connection in the heap.
+        private @Nullable StreamObserver<StatusReply> replies;
 
         /// Completed with the outcome of the hand-over that this sentinel was asked for.
         private volatile CompletableFuture<HandOverReply> outcome = CompletableFuture.completedFuture(gone());
-
-        private boolean isEnded;
 
         Stream(StreamObserver<StatusReply> replies) {
             this.replies = replies;
@@ -46,7 +46,7 @@ public final class WatchingSentinels {
 
         synchronized void send(StatusReply reply) {
             try {
-                if (!isEnded) {
+                if (replies != null) {
                     replies.onNext(reply);
                 }
             } catch (StatusRuntimeException cancelled) {
@@ -55,12 +55,12 @@ public final class WatchingSentinels {
         }
 
         synchronized void end() {
-            isEnded = true;
+            replies = null;
             outcome.complete(gone());
         }
 
         private synchronized CompletableFuture<HandOverReply> askForHandOver() {
-            outcome = isEnded ? CompletableFuture.completedFuture(gone()) : new CompletableFuture<>();
+            outcome = replies == null ? CompletableFuture.completedFuture(gone()) : new CompletableFuture<>();
             send(StatusReply.newBuilder().setAsksForHandOver(true).build());
             return outcome;
         }
