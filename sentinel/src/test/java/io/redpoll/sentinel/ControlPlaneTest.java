@@ -14,6 +14,7 @@ import io.redpoll.proto.rpc.ForgetNode;
 import io.redpoll.proto.rpc.HandOverGoal;
 import io.redpoll.proto.rpc.HandOverRequest;
 import io.redpoll.proto.rpc.MapUpdate;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.rpc.SlotRange;
@@ -162,6 +163,18 @@ class ControlPlaneTest {
         sentinels.stop(1);
         sentinels.stop(2);
         Await.until("a heartbeat without a leader", () -> updates.getLast().equals(MapUpdate.getDefaultInstance()));
+    }
+
+    @Test
+    void removedSentinelForgetsTheCallsThatItEnds() throws Exception {
+        sentinels.createCluster();
+        var control = sentinels.get(0).control();
+        watch(Announcement.newBuilder().setNode(NodeEntry.newBuilder().setId("e".repeat(40))));
+        Await.until("the node is known", () -> control.newNodes().size() == 1);
+
+        sentinels.get(1).group().keepOnly(sentinels.members.subList(1, 3));
+
+        Await.until("the node is forgotten", () -> control.newNodes().isEmpty());
     }
 
     private static ClusterMap mapAfter(ClusterMap first, List<MapUpdate> updates) {

@@ -90,7 +90,11 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public StreamObserver<Announcement> watch(StreamObserver<MapUpdate> updates) {
-        var watcher = watchers.open((ServerCallStreamObserver<MapUpdate>) updates);
+        var call = (ServerCallStreamObserver<MapUpdate>) updates;
+        var watcher = watchers.open(call);
+        // Exactly one of the handlers runs, after the last announcement, whichever side ends the call.
+        call.setOnCancelHandler(() -> forget(watcher));
+        call.setOnCloseHandler(() -> forget(watcher));
         return new StreamObserver<>() {
             @Override
             public void onNext(Announcement announcement) {
@@ -107,22 +111,19 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
             }
 
             @Override
-            public void onError(Throwable gone) {
-                gone();
-            }
-
-            private void gone() {
-                watcher.remove();
-                unknown.gone(watcher);
-                adoption.gone(watcher);
-            }
+            public void onError(Throwable gone) {}
 
             @Override
             public void onCompleted() {
                 watcher.complete();
-                gone();
             }
         };
+    }
+
+    private void forget(MapWatchers.Watcher watcher) {
+        watcher.remove();
+        unknown.gone(watcher);
+        adoption.gone(watcher);
     }
 
     /// Updates the addresses of nodes in the map, because a tool that adds a node does not know all of them, for

@@ -115,11 +115,11 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         watchers.forEach(Watcher::end);
     }
 
-    /// Takes a new call of a node, which gets nothing before its first announcement.
+    /// Takes a new call of a node, which gets nothing before its first announcement. When the call is over,
+    /// the caller must [remove][Watcher#remove()] the watcher.
     Watcher open(ServerCallStreamObserver<MapUpdate> call) {
         var watcher = new Watcher(call);
         call.setOnReadyHandler(watcher::catchUp);
-        call.setOnCancelHandler(watcher::remove);
         return watcher;
     }
 
