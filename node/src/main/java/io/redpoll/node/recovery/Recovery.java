@@ -540,8 +540,14 @@ public final class Recovery implements AutoCloseable {
 
     /// Replaces the data by that of the append-only file. All slots must be locked, and no rewrite may be in progress.
     ///
-    /// @return false if there is no such file, or it is not complete yet: nothing was done then
+    /// A failure stops the process. So nothing is done on a replica or under a memory limit, where the file may
+    /// need memory that clients hold, or that only the defragmenter can free.
+    ///
+    /// @return false in these cases, or if there is no complete file
     boolean reloadLocked() throws IOException {
+        if (MemoryCeiling.LIMIT_BYTES > 0 || dispatch.state().is(ServingState.FOLLOWER)) {
+            return false;
+        }
         return withSettingsDeferred(writing -> {
             if (writing == null || !writing.isComplete()) {
                 return false;

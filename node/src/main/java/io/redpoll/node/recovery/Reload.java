@@ -51,7 +51,8 @@ public final class Reload {
         alone(this::reloadThroughFile);
     }
 
-    /// Reloads the data from the append-only file; if there is none, from a temporary one.
+    /// Reloads the data from the append-only file; if [that is not possible][Recovery#reloadLocked()],
+    /// from a temporary one.
     public void throughAppendOnlyFile() throws IOException {
         alone(() -> {
             if (!recovery.reloadLocked()) {

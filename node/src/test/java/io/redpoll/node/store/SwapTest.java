@@ -84,7 +84,7 @@ class SwapTest {
 
     private static void growBesideScript() throws IOException {
         var directory = Files.createTempDirectory(Path.of("target"), "script").toString();
-        try (var node = TestServers.start("--dir", directory, "--appendonly", "yes", "--enable-debug-command", "yes");
+        try (var node = TestServers.start("--dir", directory, "--appendonly", "yes");
                 var writer = new RespClient(node.port());
                 var log = new LogWatch()) {
             writer.send("EVAL \"redis.call('SET', KEYS[1], 'v') redis.log(3, 'has written') while true do end\" 1 k");
@@ -95,8 +95,10 @@ class SwapTest {
             assertEquals("-OOM the script was stopped because the server is at its memory limit", writer.read());
             assertTrue(writer.ask("EVAL \"return 1\" 1 k").startsWith("-OOM"), "the next script does not begin");
             MemoryCeiling.PROCESS.promise(-LIMIT_BYTES);
-            assertEquals("+OK", writer.ask("DEBUG LOADAOF"));
-            assertEquals("$v", writer.ask("GET k"));
+        }
+        try (var restarted = TestServers.start("--dir", directory, "--appendonly", "yes");
+                var reader = new RespClient(restarted.port())) {
+            assertEquals("$v", reader.ask("GET k"));
         }
     }
 
