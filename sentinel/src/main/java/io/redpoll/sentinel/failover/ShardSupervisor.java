@@ -159,7 +159,12 @@ final class ShardSupervisor {
     /// Starts no second thread while the first one waits for a processor.
     private void startAction() {
         if (isStarting.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("supervisor of " + name).start(this::act);
+            try {
+                Thread.ofVirtual().name("supervisor of " + name).start(this::act);
+            } catch (RuntimeException | Error failure) {
+                isStarting.set(false); // the next check must try again
+                throw failure;
+            }
         }
     }
 
