@@ -540,8 +540,8 @@ public final class Recovery implements AutoCloseable {
 
     /// Replaces the data by that of the append-only file. All slots must be locked, and no rewrite may be in progress.
     ///
-    /// A failure stops the process. So nothing is done on a replica or under a memory limit, where the file may
-    /// need memory that clients hold, or that only the defragmenter can free.
+    /// A failure stops the process. So this method does nothing on a replica or under a memory limit. The replay
+    /// could then need memory that clients hold, or that only the defragmenter can free.
     ///
     /// @return false in these cases, or if there is no complete file
     boolean reloadLocked() throws IOException {
