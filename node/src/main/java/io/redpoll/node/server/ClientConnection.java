@@ -98,7 +98,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private final Runnable flush = this::flush;
     private final Runnable resumeNow = this::resumeNow;
     private final RequestBuffer input = new RequestBuffer();
+
+    /// The limit that [#reader] applies; 0 while the client is not authenticated.
     private long argumentBytesMax;
+
     private long argumentHeapBytes;
     private long bytesReceived;
     private boolean running;
@@ -188,14 +191,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.login(user, user != limits.defaultUser() || user.needsNoPassword());
         this.reader = new RespReader(RespLimits.UNAUTHENTICATED);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        raiseLimits();
+        updateLimits();
     }
 
-    private void raiseLimits() {
-        long max = limits.argumentBytesMax();
-        if (session.isAuthenticated() && argumentBytesMax != max) {
+    private void updateLimits() {
+        long max = session.isAuthenticated() ? limits.argumentBytesMax() : 0;
+        if (argumentBytesMax != max) {
             argumentBytesMax = max;
-            reader.limits(RespLimits.ofClient(max));
+            reader.limits(max == 0 ? RespLimits.UNAUTHENTICATED : RespLimits.ofClient(max));
         }
     }
 
@@ -384,7 +387,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             session.reply().begin(deferred.lendBuffer(channel.alloc()));
         }
         session.deliverMail();
-        raiseLimits();
+        updateLimits();
         var requests = REQUESTS.get();
         long queueBefore = queueCapacity();
         try {
@@ -429,7 +432,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                     next = done == 0 ? from : requests.end(done - 1);
                     reader.forget();
                 }
-                raiseLimits();
+                updateLimits();
             }
             buffer.skipBytes((int) (next - from));
             if (needsTask && !isInTask) {

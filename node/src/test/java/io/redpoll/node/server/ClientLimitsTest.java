@@ -185,6 +185,16 @@ class ClientLimitsTest {
     }
 
     @Test
+    void resetRestoresTheLimitsOfAClientWithoutLogin() throws IOException {
+        try (var node = TestServers.start("--requirepass", "secret");
+                var peer = new RespClient(node.port())) {
+            assertEquals("+OK", peer.ask("AUTH secret"));
+            assertEquals("+RESET", peer.ask("RESET"));
+            assertEquals("-ERR Protocol error: unauthenticated multibulk length", peer.ask("MGET" + " k".repeat(10)));
+        }
+    }
+
+    @Test
     void noArgumentIsLongerThanAGigabyte() throws IOException {
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
