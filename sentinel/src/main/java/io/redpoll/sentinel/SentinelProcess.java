@@ -1,5 +1,6 @@
 package io.redpoll.sentinel;
 
+import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.net.LoopWatch;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.SentinelLog;
@@ -54,8 +55,8 @@ final class SentinelProcess implements AutoCloseable {
                 isReleased = false;
             }
             start();
-        } catch (IOException failed) {
-            log.warning("Fatal: " + failed.getMessage());
+        } catch (IOException | RuntimeException failed) {
+            log.warning("Fatal: " + ErrorText.of(failed));
             fail();
         } catch (InterruptedException ended) {
             fail();
