@@ -131,6 +131,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -167,7 +168,14 @@ public final class Node implements AutoCloseable {
     private final UserAccounts accounts;
     private final KeyMigrator migrations;
     private final PeriodicTasks periodicTasks;
-    private final ScheduledExecutorService timer = newTimer();
+
+    /// Ends commands and pauses at their time limits. So its tasks must never wait for a command or for the disk.
+    private final ScheduledExecutorService timer = newTimer("timer");
+
+    /// The periodic tasks that may wait, for instance for a change of the role.
+    private final PeriodicTasks blockingTasks;
+
+    private final ScheduledExecutorService blockingTimer = newTimer("blocking-tasks");
 
     /// Makes a node that does not serve yet, see [#start()].
     ///
@@ -302,16 +310,18 @@ public final class Node implements AutoCloseable {
                         member.feeds().partialSyncs(),
                         member.feeds().refusedPartialSyncs()),
                 defragmenter::statistics);
-        periodicTasks = new PeriodicTasks(timer, () -> counters.sum(loop -> loop.commands) + keyspace.changes());
-        periodicTasks.add(persistence.rewriter()::requestIfDue);
-        periodicTasks.add(persistence.saver()::beginIfDue);
-        periodicTasks.add(persistence.space()::measureIfDue);
+        LongSupplier operations = () -> counters.sum(loop -> loop.commands) + keyspace.changes();
+        blockingTasks = new PeriodicTasks(blockingTimer, operations);
+        blockingTasks.add(persistence.rewriter()::requestIfDue);
+        blockingTasks.add(persistence.saver()::beginIfDue);
+        blockingTasks.add(persistence.space()::measureIfDue);
+        blockingTasks.add(member::tick);
+        blockingTasks.add(new FullDiskFailover(member, control, sentinels)::tick);
+        blockingTasks.add(migrations::closeIdle);
+        periodicTasks = new PeriodicTasks(timer, operations);
         periodicTasks.add(() -> journal.trim(MonotonicClock.SYSTEM.nowNs()));
         periodicTasks.add(stats::sample);
         periodicTasks.add(memory::sample);
-        periodicTasks.add(member::tick);
-        periodicTasks.add(new FullDiskFailover(member, control, sentinels)::tick);
-        periodicTasks.add(migrations::closeIdle);
         periodicTasks.add(defragmenter::wakeIfDue);
         scripting = new ScriptingParts(config, dispatch, persistence.recovery(), timer);
         periodicTasks.add(scripting.scripts()::followCeiling);
@@ -394,8 +404,8 @@ public final class Node implements AutoCloseable {
         families.addAll(scripting.commands());
         if (cluster != null) {
             families.addAll(cluster.commands());
-            periodicTasks.add(cluster.slotMigrations()::tick);
-            periodicTasks.add(cluster.oldCopies()::tick);
+            blockingTasks.add(cluster.slotMigrations()::tick);
+            blockingTasks.add(cluster.oldCopies()::tick);
             cluster.control().onMap(member::mapChanged);
             cluster.control().onMap(map -> dispatch.redirectWaiting());
             cluster.control().onMap(map -> channels.endElsewhere(slot -> map.isOwnShard(slot) || map.isArriving(slot)));
@@ -405,7 +415,7 @@ public final class Node implements AutoCloseable {
         accounts.load(dispatch.table());
         if (control != null) {
             accounts.joinCluster(userChanges, control.kept().getUsers(), stateDirectory.path(), dispatch.table());
-            periodicTasks.add(() -> userChanges.publishEdits(dispatch.table()));
+            blockingTasks.add(() -> userChanges.publishEdits(dispatch.table()));
             control.checkUsers(next -> userChanges.canLoad(next, dispatch.table()));
             control.onMap(map -> userChanges.take(map.map().getUsers(), dispatch.table()));
         }
@@ -416,9 +426,9 @@ public final class Node implements AutoCloseable {
 
     /// Creates a timer that removes cancelled tasks at once. Most timeouts of blocked clients are cancelled, and must
     /// not stay in memory until they are due.
-    static ScheduledThreadPoolExecutor newTimer() {
+    static ScheduledThreadPoolExecutor newTimer(String name) {
         var timer = new ScheduledThreadPoolExecutor(
-                1, Thread.ofPlatform().name("timer").daemon().factory());
+                1, Thread.ofPlatform().name(name).daemon().factory());
         timer.setRemoveOnCancelPolicy(true);
         return timer;
     }
@@ -455,6 +465,7 @@ public final class Node implements AutoCloseable {
         defragmenter.start();
         persistence.saver().loaded();
         periodicTasks.start();
+        blockingTasks.start();
         peerServer.offer(peerServices().toArray(BindableService[]::new));
         if (cluster != null) {
             cluster.joining().start();
@@ -631,6 +642,7 @@ public final class Node implements AutoCloseable {
         migrations.close();
         tls.close();
         timer.shutdownNow();
+        blockingTimer.shutdownNow();
         accounts.close();
         closeFiles(() -> {
             try (stateDirectory) {

@@ -79,7 +79,11 @@ public final class TestPeer implements AutoCloseable {
 
         /// Sends a heartbeat, and waits for its reply.
         public StatusReply next() {
-            requests.onNext(StatusRequest.getDefaultInstance());
+            return next(StatusRequest.getDefaultInstance());
+        }
+
+        public StatusReply next(StatusRequest request) {
+            requests.onNext(request);
             Await.until("the reply to a heartbeat", () -> !replies.isEmpty());
             return replies.remove().get();
         }

@@ -11,7 +11,7 @@ import java.util.logging.Logger;
 
 /// Runs small recurring tasks one after the other: ten times a second, or once a second while the process is idle.
 ///
-/// For an idle process, waking up costs more than the work that it does then. So all tasks share one wake-up.
+/// For an idle process, waking up costs more than the work that it does then. So these tasks share one wake-up.
 public final class PeriodicTasks {
     private static final Logger LOG = Logger.getLogger(PeriodicTasks.class.getName());
     private static final long PERIOD_MS = 100;

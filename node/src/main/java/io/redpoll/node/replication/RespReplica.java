@@ -60,7 +60,7 @@ final class RespReplica implements Replica {
     /// The place that FULLRESYNC has announced; null before that. Used only by [#thread].
     private CommandStream.@Nullable Place announced;
 
-    // Used only by the timer's thread.
+    // Used only by the periodic task.
     private long slowSinceNs;
 
     /// @param speaksPsync whether it asked by PSYNC, so that it can resume later and acknowledges offsets
@@ -386,7 +386,7 @@ final class RespReplica implements Replica {
         }
     }
 
-    /// Whether the replica has been more than `softBytes` behind for `seconds`. Called by the timer's thread.
+    /// Whether the replica has been more than `softBytes` behind for `seconds`. Called periodically.
     boolean isTooSlow(long behind, long softBytes, int seconds) {
         if (softBytes == 0 || behind <= softBytes) {
             slowSinceNs = 0;

@@ -41,7 +41,7 @@ public final class RespReplicas implements AutoCloseable {
 
     private volatile @Nullable CommandStream stream;
 
-    // Used only by the timer's thread.
+    // Used only by the periodic task.
     private long lookedAtNs;
     private long pingedAtNs;
     private long usedAtNs;
