@@ -34,9 +34,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
-        int databases = data.keyspace().databases();
-        this.records = new RecordCheck(
-                data.dispatch().table(), databases, data.journal().file()::hasFile);
+        this.records = new RecordCheck(data.dispatch().table(), data.keyspace().databases());
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
     }
 

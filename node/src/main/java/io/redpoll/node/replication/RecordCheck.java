@@ -8,23 +8,19 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
-import java.util.function.BooleanSupplier;
 
 /// Checks a record of the master before it enters the journal. The append-only file gets its bytes unchanged, and
 /// the node does not start if they are anything but known writes. Used by one thread.
 final class RecordCheck {
 
     private final int databases;
-    private final BooleanSupplier hasFile;
     private final CommandFinder finder;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final Requests requests = new Requests();
     private final Slice word = new Slice();
 
-    /// @param hasFile whether records enter an append-only file now
-    RecordCheck(CommandTable table, int databases, BooleanSupplier hasFile) {
+    RecordCheck(CommandTable table, int databases) {
         this.databases = databases;
-        this.hasFile = hasFile;
         this.finder = new CommandFinder(table, true);
     }
 
@@ -74,9 +70,8 @@ final class RecordCheck {
         return word.point(requests.address(0, index), requests.length(0, index));
     }
 
-    /// Without a file, a node with too few `databases` still passes a record on, if the number fits into a frame.
     private void requireDatabase(long database) {
-        if (database >= databases && (database > Frame.DB_MAX || hasFile.getAsBoolean())) {
+        if (database >= databases) {
             throw new IllegalStateException(
                     "it uses database %d, and there are %d here (databases)".formatted(database, databases));
         }

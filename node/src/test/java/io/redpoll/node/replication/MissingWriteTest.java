@@ -36,6 +36,21 @@ class MissingWriteTest {
         TestNode.await("the replica to notice", () -> !b.status().getCaughtUp());
     }
 
+    /// An append-only file that begins at this moment would get the record, and could not be loaded.
+    @Test
+    void recordForAMissingDatabaseStaysOutOfTheJournal() {
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB, "--databases", "4");
+        b.replicaOf(a);
+        var before = b.status().getPosition();
+
+        a.call("SELECT 9");
+        a.call("SET k 1");
+
+        TestNode.await("the link to end", () -> !b.status().getLinkUp());
+        assertEquals(before, b.status().getPosition());
+    }
+
     @Test
     void aReplicaThatCouldNotApplyAWriteTakesAllDataOfItsNextMaster() throws Exception {
         try (var first = new FakeLeader();
@@ -134,12 +149,13 @@ class MissingWriteTest {
         c.replicaOf(b);
         try (var redis = new RespFollower(portB)) {
             redis.psync("?", -1);
-            a.call("SELECT 9");
             a.call("SET k 1");
+            a.call("MOVE k 9");
             c.call("SELECT 9");
             TestNode.await("the write", () -> c.call("GET k").equals("1"));
-            assertEquals("SELECT 9", redis.next());
+            assertEquals("SELECT 0", redis.next());
             assertEquals("SET k 1", redis.next());
+            assertEquals("MOVE k 9", redis.next());
 
             assertEquals("OK", b.call("REPLICAOF NO ONE"));
             TestNode.await("the write to go", () -> c.call("GET k").equals("nil"));
