@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,9 @@ final class GrpcLink implements MasterLink, Follower.Transport {
 
     /// They are cancelled at the end, because they would keep this link and its parsers in the heap.
     private final Set<Future<?>> timers = ConcurrentHashMap.newKeySet();
+
+    /// Keeps the loop's queue from growing while a record waits for its locks.
+    private final AtomicBoolean isAckQueued = new AtomicBoolean();
 
     /// @param loop must not be shut down while links use it
     /// @param onRedisServer called if the leader turns out to need PSYNC; must not block
@@ -179,10 +183,17 @@ final class GrpcLink implements MasterLink, Follower.Transport {
     @Override
     public void durableMoved() {
         try {
-            loop.execute(follower::acknowledge);
+            if (!isAckQueued.getAndSet(true)) {
+                loop.execute(this::acknowledge);
+            }
         } catch (RejectedExecutionException closed) {
             // The node is shutting down.
         }
+    }
+
+    private void acknowledge() {
+        isAckQueued.set(false);
+        follower.acknowledge();
     }
 
     @Override
