@@ -1,6 +1,7 @@
 package io.redpoll.node.journal;
 
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.cluster.Epochs;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
@@ -101,20 +102,20 @@ public final class Frame {
             if (payload <= 0 || payload > length - at || sizeOf(payload) > length - at) {
                 throw new IllegalArgumentException("no complete frame at byte %d of %d".formatted(at, length));
             }
-            if ((flags(address + at) & EPOCH) != 0 && !hasStorableEpoch(address + at)) {
+            if ((flags(address + at) & EPOCH) != 0 && !hasValidEpoch(address + at)) {
                 throw new IllegalArgumentException("no epoch in the frame at byte %d".formatted(at));
             }
             at += sizeOf(payload);
         }
     }
 
-    private static boolean hasStorableEpoch(long frame) {
+    private static boolean hasValidEpoch(long frame) {
         int nameBytes = length(frame) - Long.BYTES;
         if (nameBytes < 0 || nameBytes > EpochTable.COORDINATOR_BYTES_MAX) {
             return false;
         }
         var start = epochOf(frame, 0);
-        return EpochTable.isStorable(start.epoch(), start.coordinator());
+        return EpochTable.isStorable(start.epoch(), start.coordinator()) && Epochs.isPlausible(start.epoch());
     }
 
     /// Parses an EPOCH frame.
