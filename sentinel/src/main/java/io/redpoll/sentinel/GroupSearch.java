@@ -1,5 +1,6 @@
 package io.redpoll.sentinel;
 
+import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.GroupReply;
@@ -49,6 +50,7 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
     ///
     /// @param mayBeFirstStart whether the others may not have started yet. If so, they count as new after a while
     /// @return empty if there is no group yet
+    /// @throws InterruptedException also if this thread serves a gRPC call that is cancelled
     List<Peer> await(Events events, boolean mayBeFirstStart) throws InterruptedException {
         var unheard = new LinkedHashSet<>(others);
         long beganNs = System.nanoTime();
@@ -71,6 +73,9 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
                 events.note("creates a new group without an answer from " + unheard
                         + ". That is normal if they have never run");
                 return List.of();
+            }
+            if (Context.current().isCancelled()) {
+                throw new InterruptedException("the call that has asked for this sentinel has ended");
             }
             Thread.sleep(PAUSE_MS);
         }
