@@ -313,6 +313,7 @@ public final class Dispatcher implements Runner {
             if (Route.isHeldBack(e)) {
                 assert hasWrittenNothing(session) : command + " has written and is to run again";
                 held.release();
+                invalidator.endCommand();
                 if (e == Route.LATER) {
                     pauses.await(session, held.takeRefusedSlot());
                 } else {
