@@ -15,6 +15,7 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.MemoryReservation;
 import io.redpoll.proto.resp.RespWriter;
+import java.util.function.Predicate;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -92,9 +93,10 @@ final class CommandJournaller {
     /// Records the current state of the keys of a call that has failed half-way: for each a DEL, then the commands that
     /// rebuild it. If there is no memory for that, the call is recorded as it was sent.
     ///
+    /// @param isLocked other keys are left out
     /// @param access must have the keys' database selected
     /// @return the same as [#record]
-    long recordKeys(Call call, KeyPositions keys, int db, int slot, Access access) {
+    long recordKeys(Call call, KeyPositions keys, Predicate<Slice> isLocked, int db, int slot, Access access) {
         if (!journal.isActive()) {
             return 0;
         }
@@ -107,10 +109,12 @@ final class CommandJournaller {
             });
             for (int i = 0; i < keys.count(); i++) {
                 var key = call.at(keys.at(i));
-                copy.array(2);
-                copy.bulk(JournalKeywords.DEL);
-                copy.bulk(key);
-                access.keys().show(key, new KeyCommandWriter(copy));
+                if (isLocked.test(key)) {
+                    copy.array(2);
+                    copy.bulk(JournalKeywords.DEL);
+                    copy.bulk(key);
+                    access.keys().show(key, new KeyCommandWriter(copy));
+                }
             }
             return append(db, slot, 2, copy.address(), copy.size());
         } catch (CommandException tooLarge) {

@@ -247,12 +247,16 @@ final class Execution implements KeyChangeListener {
         long steps = 0;
         for (int i = 0; i < positions.count(); i++) {
             var key = call.at(positions.at(i));
-            // A blocked client is served without the locks of its other keys.
-            if (!call.command().has(Flag.BLOCKING) || held.holds(key.slot())) {
+            if (isLocked(call.command(), key)) {
                 steps += access.keys().extentForSnapshot(key);
                 call.expect(steps);
             }
         }
+    }
+
+    /// Whether a key of the command may be read. A blocked client is served without the locks of its other keys.
+    private boolean isLocked(Command command, Slice key) {
+        return !command.has(Flag.BLOCKING) || held.holds(key.slot());
     }
 
     /// Converts an exception from a handler to the error that the caller sees.
@@ -279,7 +283,7 @@ final class Execution implements KeyChangeListener {
         if (positions.count() == 0) {
             return recorder.record(call, db, slot, 0, 0);
         }
-        return recorder.recordKeys(call, positions, db, slot, access);
+        return recorder.recordKeys(call, positions, key -> isLocked(command, key), db, slot, access);
     }
 
     /// Notes that the command in progress has changed something other than keys.

@@ -93,7 +93,7 @@ class CommandJournallerTest {
         keyspace.locks().lock(call.at(1).slot());
         call.strings().set(call.at(1), Slice.of("v".repeat(valueBytes)), Strings.NO_EXPIRY, Event.SET);
 
-        long end = new CommandJournaller(journal, recordBytesMax).recordKeys(call, keys, 0, 1, call.data());
+        long end = new CommandJournaller(journal, recordBytesMax).recordKeys(call, keys, _ -> true, 0, 1, call.data());
         keyspace.locks().unlock(call.at(1).slot());
 
         assertTrue(end > 0);
