@@ -274,7 +274,7 @@ public final class Call implements Arguments {
         return session.ofCaller().caller() == Caller.REPLAY || isFromSlotMigration();
     }
 
-    private boolean isFromSlotMigration() {
+    public boolean isFromSlotMigration() {
         return session.caller() == Caller.INTERNAL && session.isImportSource();
     }
 

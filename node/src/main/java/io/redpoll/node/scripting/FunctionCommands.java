@@ -14,6 +14,7 @@ import static io.redpoll.node.command.Flag.SKIP_MONITOR;
 import static io.redpoll.node.command.Flag.STALE;
 
 import com.google.common.base.Ascii;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
@@ -31,6 +32,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -60,6 +63,9 @@ public final class FunctionCommands implements Family {
     private final PayloadParser parser;
     private final LongSupplier memoryMax;
     private final ScheduledExecutorService timer;
+
+    /// Slot migrations load one library at a time, because each load may take all free heap.
+    private final Lock migratedLoad = new ReentrantLock(true);
 
     /// @param serializer converts the source texts of libraries to the payload of FUNCTION DUMP
     /// @param memoryMax how many bytes a function may use
@@ -285,6 +291,21 @@ public final class FunctionCommands implements Family {
     }
 
     private FunctionLibrary load(Call call, Slice source) {
+        if (!call.isFromSlotMigration()) {
+            return loadNow(call, source);
+        }
+        if (!Uninterruptibles.tryLockUninterruptibly(
+                migratedLoad, LibraryLoader.MIGRATED_LOAD_MS_MAX, TimeUnit.MILLISECONDS)) {
+            throw LibraryLoader.timeout();
+        }
+        try {
+            return loadNow(call, source);
+        } finally {
+            migratedLoad.unlock();
+        }
+    }
+
+    private FunctionLibrary loadNow(Call call, Slice source) {
         if (call.isFromServer()) {
             AcceptedLibraryQuota.requireRoom(Math.min(source.length(), ACCEPTED_TEXT_BYTES_MAX));
         }

@@ -34,7 +34,7 @@ final class LibraryLoader {
     private static final long LOAD_MS_MAX = 500;
 
     /// The source of a slot migration has loaded the library within that limit, but this machine may be busy.
-    private static final long MIGRATED_LOAD_MS_MAX = 20 * LOAD_MS_MAX;
+    static final long MIGRATED_LOAD_MS_MAX = 20 * LOAD_MS_MAX;
 
     /// More than the heap, because a table may take only a fifth of what a run counts for it.
     private static final long ACCEPTED_BYTES_MAX = 5 * Runtime.getRuntime().maxMemory();
