@@ -2,15 +2,18 @@ package io.redpoll.sentinel;
 
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.net.LoopWatch;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the sentinel of a process. Restarts it within the process when an operator moves it to another group.
 final class SentinelProcess implements AutoCloseable {
     private static final int FAILED = 1;
+    private static final int HEAP_WAIT_SECONDS_MAX = 60;
 
     private final SentinelConfig config;
     private final SentinelLog log;
@@ -49,6 +52,7 @@ final class SentinelProcess implements AutoCloseable {
         try {
             awaitStart();
             close();
+            awaitHeap();
             config.directives().config().forgetFollowers();
             AssignedGroup.release(config.directory(), self);
             synchronized (this) {
@@ -60,6 +64,14 @@ final class SentinelProcess implements AutoCloseable {
             fail();
         } catch (InterruptedException ended) {
             fail();
+        }
+    }
+
+    /// Work that a former sentinel has begun keeps all its data in the heap until it ends.
+    private static void awaitHeap() throws InterruptedException {
+        long bytes = Runtime.getRuntime().maxMemory() / 4;
+        for (int seconds = 0; seconds < HEAP_WAIT_SECONDS_MAX && !MeasuredHeap.hasRoom(bytes); seconds++) {
+            TimeUnit.SECONDS.sleep(1);
         }
     }
 
