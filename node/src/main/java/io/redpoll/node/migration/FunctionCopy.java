@@ -99,6 +99,10 @@ final class FunctionCopy {
         }
 
         @Override
-        public void onCompleted() {}
+        public void onCompleted() {
+            received.complete(SlotsReceived.newBuilder()
+                    .setRefusal("the target has not answered")
+                    .build());
+        }
     }
 }
