@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The state that all dispatchers of a node share. Each event loop has its own [Dispatcher].
 public final class DispatchContext implements AutoCloseable {
-    /// Each takes 230 KB of the heap.
+    /// Each takes 230 KB of the heap at first, and up to about 1 MB in use.
     private static final int BORROWED_DISPATCHERS_MAX =
             Math.clamp(Runtime.getRuntime().maxMemory() >> 22, 20, 128);
 
