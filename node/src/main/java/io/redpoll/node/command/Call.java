@@ -249,7 +249,7 @@ public final class Call implements Arguments {
     /// Whether another server, or this one before a restart, has accepted the command already. Limits that depend
     /// on the configuration do not apply to it.
     public boolean isFromServer() {
-        return mustRun() || isFromSlotMigration();
+        return mustRun() || session.isSlotMigration();
     }
 
     /// Called before the command uses a database that it names.
@@ -271,11 +271,7 @@ public final class Call implements Arguments {
 
     /// Like [#isFromServer()], but false for the commands of a Redis master.
     public boolean isFromJournal() {
-        return session.ofCaller().caller() == Caller.REPLAY || isFromSlotMigration();
-    }
-
-    public boolean isFromSlotMigration() {
-        return session.caller() == Caller.INTERNAL && session.isImportSource();
+        return session.ofCaller().caller() == Caller.REPLAY || session.isSlotMigration();
     }
 
     /// Scratch space for the positions of the call's keys.

@@ -418,6 +418,11 @@ public final class Session {
         importSource = is;
     }
 
+    /// Whether this session runs the commands that the source of a slot migration sends.
+    public boolean isSlotMigration() {
+        return caller() == Caller.INTERNAL && isImportSource();
+    }
+
     /// Whether its commands may use only slots that have moved to another shard.
     public boolean isLimitedToStaleKeys() {
         return isLimitedToStaleKeys;

@@ -598,7 +598,9 @@ public final class Dispatcher implements Runner {
     }
 
     private boolean isShort(Session session) {
-        return memory.isShort() && session.caller() == Caller.CLIENT && !state.is(ServingState.FOLLOWER);
+        return memory.isShort()
+                && (session.caller() == Caller.CLIENT || session.isSlotMigration())
+                && !state.is(ServingState.FOLLOWER);
     }
 
     /// Runs a handler with the locks held, then records what it changed.

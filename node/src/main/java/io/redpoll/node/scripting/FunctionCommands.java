@@ -291,7 +291,7 @@ public final class FunctionCommands implements Family {
     }
 
     private FunctionLibrary load(Call call, Slice source) {
-        if (!call.isFromSlotMigration()) {
+        if (!call.session().isSlotMigration()) {
             return loadNow(call, source);
         }
         if (!Uninterruptibles.tryLockUninterruptibly(
