@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
-import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -68,7 +67,7 @@ class MigrateInClusterTest {
     /// The target is suspended: the key waits in its socket, and is restored long after MIGRATE has timed out.
     @Test
     void aKeyThatIsDeletedAfterATimeoutDoesNotComeBack() throws IOException {
-        try (var suspended = new ServerSocket(Ports.take(), 1, InetAddress.getLoopbackAddress())) {
+        try (var suspended = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var migrate = "MIGRATE 127.0.0.1 " + suspended.getLocalPort();
             cluster.atSource.send(migrate + " {k}2 0 10000");
             try (var connection = suspended.accept()) {
