@@ -418,7 +418,7 @@ public final class Session {
         importSource = is;
     }
 
-    /// Whether this session runs the commands that the source of a slot migration sends.
+    /// Whether the commands come from the source of a slot migration.
     public boolean isSlotMigration() {
         return caller() == Caller.INTERNAL && isImportSource();
     }
