@@ -309,6 +309,9 @@ final class BlockedClientWaker {
         isServing = true;
         execution.run(call, waiting -> retry(wait, waiting), slot(wait), 0, 0, nowMs);
         if (found) {
+            if (wait.command().isRead && wait.session().remembersReads()) {
+                invalidator.remember(call, wait.session()); // the change that serves it has ended the tracking
+            }
             timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
             wait.served(session.reply().take(), session.writtenPosition(), state.leadership());
         } else {

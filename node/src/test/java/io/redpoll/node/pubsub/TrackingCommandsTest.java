@@ -41,6 +41,26 @@ class TrackingCommandsTest {
                 """);
     }
 
+    /// As in Valkey 9.1 and Redis 8, but not in Redis 7.0.
+    @Test
+    void blockedReadIsTrackedAgainWhenItIsServed() {
+        transcriptOfOurs("""
+                t> HELLO 3
+                t< [$server, …
+                t> CLIENT TRACKING ON
+                t< +OK
+                t> XREAD BLOCK 0 STREAMS s $
+                blocked 1
+                > XADD s 1 a 1
+                < $1-0
+                t< [$invalidate, [$s]]
+                t< [$s, [[$1-0, [$a, $1]]]]
+                > XADD s 2 a 2
+                < $2-0
+                t< [$invalidate, [$s]]
+                """);
+    }
+
     @Test
     void onlyTheKeysThatAScriptReadsAreRemembered() {
         transcriptOfOurs("""
