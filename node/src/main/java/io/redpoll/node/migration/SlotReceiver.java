@@ -204,6 +204,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private long flushes;
 
         private long ownBufferedBytes;
+        private boolean hasMap;
 
         Receiving(StreamObserver<SlotsReceived> reply) {
             this.reply = reply;
@@ -227,8 +228,13 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private void process(SlotData data) {
             if (data.hasMap()) {
+                if (hasMap) {
+                    // With another version, this call could wait for a transfer that waits for it.
+                    refuseIf(client == null ? "" : "the call has already begun a transfer");
+                    return;
+                }
+                hasMap = true;
                 maps.accept(data.getMap());
-                release();
                 try {
                     client = new InternalClient(dispatch).withoutExpiry();
                 } catch (TooManyClientsException e) {

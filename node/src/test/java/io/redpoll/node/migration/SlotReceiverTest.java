@@ -238,6 +238,25 @@ class SlotReceiverTest {
         }
     }
 
+    /// Otherwise two calls could each be the earlier one, and wait for each other.
+    @Test
+    void callCannotBeginASecondTransfer() throws Exception {
+        try (var cluster = new TwoMasterCluster()) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            var map = cluster.beginTransfer(SLOT);
+            cluster.awaitMap();
+            var first = SlotData.newBuilder().setMap(map).setBegan(map.getVersion());
+            var source = SlotReceiverGrpc.newStub(channel).receive(into(answers));
+
+            source.onNext(first.build());
+            source.onNext(first.setConfirm(true).build());
+
+            assertEquals("the call has already begun a transfer", refusal(answers));
+            channel.shutdownNow();
+        }
+    }
+
     @Test
     void openTransfersAreLimited() throws Exception {
         try (var cluster = new TwoMasterCluster()) {
