@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The state that all dispatchers of a node share. Each event loop has its own [Dispatcher].
 public final class DispatchContext implements AutoCloseable {
-    /// Each takes 230 KB of the heap at first, and up to about 1 MB in use.
+    /// Each takes 230 KB of the heap at first, and up to about 600 KB in use.
     private static final int BORROWED_DISPATCHERS_MAX =
             Math.clamp(Runtime.getRuntime().maxMemory() >> 22, 20, 128);
 
@@ -80,7 +80,7 @@ public final class DispatchContext implements AutoCloseable {
 
     /// Creates a dispatcher for an event loop.
     public Dispatcher dispatcher() {
-        return new Dispatcher(this);
+        return new Dispatcher(this, counters().forLoop());
     }
 
     /// A dispatcher for temporary use, until [#giveBack(Dispatcher)]. These are reused, because the node keeps the
@@ -90,7 +90,12 @@ public final class DispatchContext implements AutoCloseable {
             throw new TooManyClientsException();
         }
         var idle = idleDispatchers.poll();
-        return idle == null ? dispatcher() : idle;
+        if (idle != null) {
+            return idle;
+        }
+        var own = counters().forLoop();
+        own.skipSlots(); // moving a slot is no load of its clients
+        return new Dispatcher(this, own);
     }
 
     void giveBack(Dispatcher dispatcher) {

@@ -17,6 +17,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
+import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
@@ -110,7 +111,7 @@ public final class Dispatcher implements Runner {
     /// The session's journal position before the current command. Only used in assertions.
     private long writtenBefore;
 
-    public Dispatcher(DispatchContext shared) {
+    Dispatcher(DispatchContext shared, LoopCounters counters) {
         this.shared = shared;
         this.finder = new CommandFinder(shared.table(), false);
         this.originalFinder = new CommandFinder(shared.table(), true);
@@ -121,7 +122,6 @@ public final class Dispatcher implements Runner {
         this.pauses = shared.pauses();
         this.clock = shared.clock();
         this.allCounters = shared.counters();
-        var counters = allCounters.forLoop();
         this.timer = new CommandTimer(counters, shared.logs(), shared.monitors(), shared.table());
         this.access = keyspace.access();
         var recorder = new CommandJournaller(shared.journal());

@@ -24,6 +24,7 @@ public final class LoopCounters {
 
     private final Counters all;
     private int epoch;
+    private boolean skipsSlots;
 
     LoopCounters(Counters all) {
         this.all = all;
@@ -43,9 +44,14 @@ public final class LoopCounters {
         }
     }
 
+    /// Leaves out the counters for each slot, which take 384 KB.
+    public void skipSlots() {
+        skipsSlots = true;
+    }
+
     /// The cost of commands for each slot; null if it is not counted. Called by the loop.
     public @Nullable SlotCounters ofSlots() {
-        if (!all.countsSlots()) {
+        if (!all.countsSlots() || skipsSlots) {
             return null;
         }
         var counters = ofSlots;
