@@ -2,6 +2,7 @@ package io.redpoll.sentinel;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.stub.StreamObserver;
@@ -21,6 +22,7 @@ import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -314,6 +316,20 @@ class ControlPlaneTest {
         var forwarded =
                 asked.control().handOver(toLead.toBuilder().setForwarded(true).build());
         assertEquals(!asked.group().leads(), forwarded.getNotLeading(), "forwarded once, not in circles");
+    }
+
+    /// A request that went on would keep the whole sentinel in the heap, besides its successor.
+    @Test
+    void stoppedSentinelDoesNotRetryAHandOver() throws Exception {
+        var nodes = sentinels.createCluster();
+        var stopped = sentinels.get(0);
+        sentinels.stop(0);
+        var request = HandOverRequest.newBuilder().setNodeId(nodes.get(0).id()).build();
+
+        var reply =
+                assertTimeout(Duration.ofSeconds(10), () -> stopped.control().handOver(request));
+
+        assertFalse(reply.getDone());
     }
 
     /// The master's machine is lost, and the replica has restarted from an old snapshot.

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
@@ -87,6 +88,11 @@ public final class SentinelRewrite {
 
     /// Held while the file is written, so that callers who only note a change never wait for the disk.
     private final Object writing = new Object();
+
+    private final AtomicLong writeCalls = new AtomicLong();
+
+    /// How many calls of [#write()] had begun before the last successful rewrite. Guarded by [#writing].
+    private long servedCalls;
 
     SentinelRewrite(ConfigLines lines) {
         path = lines.file();
@@ -278,22 +284,31 @@ public final class SentinelRewrite {
                                 .count();
     }
 
-    /// Replaces the file, unless that would change nothing or there is no file.
+    /// Replaces the file, unless that would change nothing or there is no file. Concurrent callers share a rewrite.
     public void write() throws IOException {
         if (path == null) {
             return;
         }
+        long call = writeCalls.incrementAndGet();
         synchronized (writing) {
-            var before = read(path);
-            var after = rewritten(before);
-            if (after.equals(before)) {
-                return;
+            if (call > servedCalls) {
+                long calls = writeCalls.get();
+                rewrite(path);
+                servedCalls = calls;
             }
-            if (!Files.isWritable(path)) {
-                throw new AccessDeniedException(path.toString());
-            }
-            ConfigRewrite.replace(path, after);
         }
+    }
+
+    private void rewrite(Path file) throws IOException {
+        var before = read(file);
+        var after = rewritten(before);
+        if (after.equals(before)) {
+            return;
+        }
+        if (!Files.isWritable(file)) {
+            throw new AccessDeniedException(file.toString());
+        }
+        ConfigRewrite.replace(file, after);
     }
 
     /// Refuses what is not a regular file, because a pipe such as `/dev/stdin` cannot be read twice.

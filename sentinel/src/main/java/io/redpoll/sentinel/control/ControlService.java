@@ -154,7 +154,9 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     /// the group has no majority: if all addresses have changed, the sentinels must first find each other.
     private void locate(NodeEntry announced) {
         boolean isFirst = true;
-        while (hasMoved(announced) && (isFirst || unknown.announced().contains(announced))) {
+        while (!group.isClosed()
+                && hasMoved(announced)
+                && (isFirst || unknown.announced().contains(announced))) {
             try {
                 var outcome = group.propose(ControlEntry.newBuilder()
                         .setLocate(Locate.newBuilder()
@@ -253,7 +255,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     /// The same as the gRPC call, for callers in this process; it may take seconds. It is tried again until the
-    /// deadline while the group has no leader, or if the leader has changed.
+    /// deadline while the group has no leader, or if the leader has changed, unless this sentinel has stopped.
     ///
     /// @throws StatusRuntimeException if the group's leader has received the request and did not answer in time
     public HandOverReply handOver(HandOverRequest request) {
@@ -268,6 +270,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
             var reply = handOverByLeader(task, deadline);
             if (!reply.getNotLeading()
                     || deadline.isExpired()
+                    || group.isClosed()
                     || Thread.currentThread().isInterrupted()) {
                 return reply;
             }

@@ -214,12 +214,17 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
+    /// Work that repeats must end then, because it keeps the whole sentinel in the heap.
+    public boolean isClosed() {
+        return closed.getCount() == 0;
+    }
+
     boolean awaitClosed(long timeoutMs) throws InterruptedException {
         return closed.await(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
     private synchronized void requireOpen() throws IOException {
-        if (closed.getCount() == 0) {
+        if (isClosed()) {
             throw new IOException("this sentinel is shutting down");
         }
     }
