@@ -50,6 +50,7 @@ final class FollowerAdmission {
     private final RaftServer server;
     private final Supplier<ControlState> state;
     private final EntryRate memberLists;
+    private final LogPositions positions;
     private final StateLimits limits;
 
     /// Higher than the two rates of a leader together.
@@ -65,10 +66,16 @@ final class FollowerAdmission {
     private long lastTerm;
 
     /// @param memberLists limits the entries with a list of members, and those that replace others
-    FollowerAdmission(RaftServer server, Supplier<ControlState> state, EntryRate memberLists, StateLimits limits) {
+    FollowerAdmission(
+            RaftServer server,
+            Supplier<ControlState> state,
+            EntryRate memberLists,
+            LogPositions positions,
+            StateLimits limits) {
         this.server = server;
         this.state = state;
         this.memberLists = memberLists;
+        this.positions = positions;
         this.limits = limits;
         this.changes = new EntryRate(limits.heapBytes() * 5 / 8, MonotonicClock.SYSTEM);
     }
@@ -82,6 +89,9 @@ final class FollowerAdmission {
                         // not use
                         .build();
         RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
+        if (request.hasPreviousLog()) {
+            positions.admit(request.getPreviousLog());
+        }
         if (request.getEntriesCount() == 0) {
             return server.appendEntries(request);
         }
@@ -289,6 +299,11 @@ final class FollowerAdmission {
                 .or(() -> limits.overload(state.get().snapshot(), next));
         if (refusal.isPresent()) {
             throw new IOException(refusal.get());
+        }
+        try {
+            ControlState.requireUsable(next);
+        } catch (RuntimeException unusable) { // once it is on disk, each start would fail
+            throw new IOException("this sentinel cannot use the snapshot: " + unusable, unusable);
         }
     }
 

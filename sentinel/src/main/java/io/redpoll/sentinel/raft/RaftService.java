@@ -52,6 +52,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     private final RaftServer server;
     private final EntryAdmission admission;
     private final FollowerAdmission follower;
+    private final LogPositions positions;
 
     /// Ratis keeps each list of members until it stops. Every new leader writes one.
     private final EntryRate memberLists =
@@ -64,7 +65,8 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     RaftService(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withPresentAddress) {
         this.server = server;
         this.admission = new EntryAdmission(server, state, withPresentAddress);
-        this.follower = new FollowerAdmission(server, state, memberLists, StateLimits.PROCESS);
+        this.positions = new LogPositions(server, StateLimits.PROCESS.heapBytes());
+        this.follower = new FollowerAdmission(server, state, memberLists, positions, StateLimits.PROCESS);
     }
 
     /// When machines swap their addresses, a request for one member may reach another one. Ratis itself would answer
@@ -117,6 +119,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
             case REQUEST_VOTE -> {
                 var vote = parse(RequestVoteRequestProto.getDefaultInstance(), request.getRequestVote());
                 RaftMessages.checkServerHeader(vote.getServerRequest(), vote.getCandidateTerm());
+                positions.admit(vote.getCandidateLastEntry());
                 yield server.requestVote(vote);
             }
             case APPEND_ENTRIES -> follower.append(request.getAppendEntries().asReadOnlyByteBuffer());
@@ -126,6 +129,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                 var start = parse(StartLeaderElectionRequestProto.getDefaultInstance(), request.getStartElection());
                 RaftMessages.checkServerHeader(
                         start.getServerRequest(), start.getLeaderLastEntry().getTerm());
+                positions.admit(start.getLeaderLastEntry());
                 yield startElection(start);
             }
             case SUBMIT -> ClientProtoUtils.toRaftClientReplyProto(submit(request.getSubmit(), timeoutMs));

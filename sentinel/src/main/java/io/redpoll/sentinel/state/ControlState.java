@@ -89,6 +89,14 @@ public final class ControlState {
         KnownChanges.require(entry);
     }
 
+    /// Checks that this version can load a snapshot.
+    ///
+    /// @throws RuntimeException if only a newer version can, or if the snapshot contradicts itself
+    public static void requireUsable(ControlSnapshot snapshot) {
+        KnownChanges.require(snapshot);
+        var _ = new ControlState(snapshot);
+    }
+
     /// Whether an entry would change this state.
     public boolean isChangedBy(ControlEntry entry) {
         return !apply(entry).state().snapshot.equals(snapshot);

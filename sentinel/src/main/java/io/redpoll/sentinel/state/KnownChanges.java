@@ -4,7 +4,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import java.util.HashSet;
 import java.util.List;
@@ -32,12 +31,9 @@ final class KnownChanges {
         }
     }
 
+    /// @param message an entry or a snapshot
     /// @throws UnknownChangeException if it cannot be applied
-    static void require(ControlEntry entry) {
-        check(entry);
-    }
-
-    private static void check(Message message) {
+    static void require(Message message) {
         var type = message.getDescriptorForType();
         var unknown = message.getUnknownFields().asMap();
         if (!unknown.isEmpty() && !KEPT.contains(type)) {
@@ -47,7 +43,7 @@ final class KnownChanges {
         message.getAllFields().forEach((field, value) -> {
             for (var one : value instanceof List<?> all ? all : List.of(value)) {
                 if (one instanceof Message inner) {
-                    check(inner);
+                    require(inner);
                 } else if (one instanceof EnumValueDescriptor chosen && chosen.getIndex() < 0) {
                     throw new UnknownChangeException(field.getFullName() + " = " + chosen.getNumber());
                 }

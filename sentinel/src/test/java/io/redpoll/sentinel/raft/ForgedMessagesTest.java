@@ -93,6 +93,21 @@ class ForgedMessagesTest {
     }
 
     @Test
+    void newPositionsOutsideTheLogAreLimited() throws IOException {
+        append(0, change(GroupClient.noChange()), -1);
+        var positions = new LogPositions(member.group.division().getRaftServer(), 100 << 10);
+
+        assertRefused("too many entries", () -> {
+            for (int index = 1; index < 1_000; index++) {
+                positions.admit(TermIndex.valueOf(1, index).toProto());
+            }
+        });
+
+        positions.admit(TermIndex.valueOf(1, 0).toProto());
+        positions.admit(TermIndex.valueOf(1, 100).toProto());
+    }
+
+    @Test
     void onlyAValidSnapshotIsInstalled() throws Exception {
         var state = ControlSnapshot.newBuilder();
         state.getMapBuilder().addSentinelsBuilder();
@@ -103,6 +118,11 @@ class ForgedMessagesTest {
         assertRefused(
                 "64 sentinels",
                 () -> install(UUID.randomUUID().toString(), state.build().toByteArray()));
+        var newer = ControlSnapshot.newBuilder();
+        newer.addSettingsBuilder().setName("*").getCurrentBuilder().setCrashDetectionValue(7);
+        assertRefused(
+                "cannot use",
+                () -> install(UUID.randomUUID().toString(), newer.build().toByteArray()));
         assertRefused("file name", () -> install("x/../../elsewhere", valid));
 
         install(UUID.randomUUID().toString(), valid);
@@ -174,7 +194,11 @@ class ForgedMessagesTest {
 
     private static FollowerAdmission admission(RaftServer server) {
         return new FollowerAdmission(
-                server, ControlState::empty, new EntryRate(1, MonotonicClock.SYSTEM), new StateLimits(1 << 10));
+                server,
+                ControlState::empty,
+                new EntryRate(1, MonotonicClock.SYSTEM),
+                new LogPositions(server, 1 << 20),
+                new StateLimits(1 << 10));
     }
 
     @Test
