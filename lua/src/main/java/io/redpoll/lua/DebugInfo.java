@@ -9,7 +9,12 @@ final class DebugInfo {
     static final int LONG_SOURCE_CHARACTERS_MAX = 80;
 
     /// A variable in an error message: `local 'x'`, `field 'y'`.
-    private record Name(String kind, LuaString text) {}
+    private record Name(String kind, LuaString text) {
+        /// Truncated, because the copies in an error message are not charged to the script.
+        String excerpt() {
+            return latin(text, LuaString.EXCERPT_BYTES_MAX);
+        }
+    }
 
     private DebugInfo() {}
 
@@ -84,7 +89,7 @@ final class DebugInfo {
                 run,
                 name == null
                         ? "attempt to " + operation + " a " + type + " value"
-                        : "attempt to " + operation + " " + name.kind + " '" + latin(name.text) + "' (a " + type
+                        : "attempt to " + operation + " " + name.kind + " '" + name.excerpt() + "' (a " + type
                                 + " value)");
     }
 
@@ -99,10 +104,10 @@ final class DebugInfo {
             shown--;
             if (shown == 0) {
                 return new LuaError(ofLatin(
-                        where(coroutine, 1) + "calling '" + latin(name.text) + "' on bad self (" + message + ")"));
+                        where(coroutine, 1) + "calling '" + name.excerpt() + "' on bad self (" + message + ")"));
             }
         }
-        String text = name == null ? "?" : latin(name.text);
+        String text = name == null ? "?" : name.excerpt();
         return new LuaError(
                 ofLatin(where(coroutine, 1) + "bad argument #" + shown + " to '" + text + "' (" + message + ")"));
     }
@@ -110,8 +115,12 @@ final class DebugInfo {
     /// Converts bytes to characters one by one, so that a name's bytes are preserved in a message. Ends at a zero byte,
     /// like strings in C.
     static String latin(LuaString text) {
+        return latin(text, text.length());
+    }
+
+    private static String latin(LuaString text, int bytesMax) {
         int end = 0;
-        while (end < text.length() && text.byteAt(end) != 0) {
+        while (end < Math.min(text.length(), bytesMax) && text.byteAt(end) != 0) {
             end++;
         }
         return new String(text.bytes(), 0, end, java.nio.charset.StandardCharsets.ISO_8859_1);

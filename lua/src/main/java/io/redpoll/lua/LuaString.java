@@ -9,7 +9,7 @@ public final class LuaString implements Comparable<LuaString> {
     /// The memory of a string besides its bytes.
     static final long OVERHEAD_BYTES = 40;
 
-    private static final int EXCERPT_BYTES_MAX = 16 << 10;
+    static final int EXCERPT_BYTES_MAX = 16 << 10;
 
     public static final LuaString EMPTY = new LuaString(new byte[0]);
 

@@ -95,6 +95,14 @@ final class LuaLanguageTest {
     }
 
     @Test
+    void longNameIsTruncatedInAnError() {
+        var shown = "x".repeat(LuaString.EXCERPT_BYTES_MAX);
+        gives(
+                "error: user_script:1: attempt to call field '" + shown + "' (a nil value)",
+                "local t = {} t." + shown + "y()");
+    }
+
+    @Test
     void onlyCoroutinesYieldAndNotThroughTheHost() {
         String message = "attempt to yield across metamethod/C-call boundary";
         gives("error: " + message, "coroutine.yield()");
