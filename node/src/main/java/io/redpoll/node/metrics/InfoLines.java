@@ -29,8 +29,9 @@ public final class InfoLines {
         return line(name, Long.toString(value));
     }
 
+    /// Line breaks become spaces, because a value may come from a client.
     public InfoLines line(String name, String value) {
-        output.accept(name + ':' + value);
+        output.accept((name + ':' + value).replace('\r', ' ').replace('\n', ' '));
         return this;
     }
 
