@@ -257,6 +257,9 @@ public final class HashExpiryCommands implements Family {
             call.requireMemory(0);
         }
         HashCommands.expectValues(call, hash, first);
+        if (expires || persists) {
+            reserveCopies(call, first, at);
+        }
         var changed = new Changed(call, first);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
