@@ -119,6 +119,16 @@ class OutgoingHandshakeTest {
     }
 
     @Test
+    void headerOfATooLongRecordFailsAConnection() throws Exception {
+        byte[] header = {23, 3, 3, 0x50, 0};
+        try (var server = serve(
+                "TLSv1.3", NAME_BYTES, (_, plain) -> plain.getOutputStream().write(header))) {
+            var failure = assertThrows(IOException.class, () -> readOverSocket(server));
+            assertEquals("a TLS record has more than 18437 bytes", failure.getMessage());
+        }
+    }
+
+    @Test
     void someNewKeysAndMuchDataAreAccepted() throws Exception {
         var data = new byte[20_000];
         try (var server = serve("TLSv1.3", NAME_BYTES, (client, plain) -> {

@@ -18,7 +18,7 @@ public final class JdkSslHandler extends SslHandler {
     public static final int NO_RESUMPTION_PORT = -1;
 
     /// The largest record that TLS allows (RFC 5246, section 6.2.3). Netty would wait for one of up to 64 KiB.
-    private static final int RECORD_BYTES_MAX = PlainHandshakeCheck.HEADER_BYTES + (16 << 10) + (2 << 10);
+    static final int RECORD_BYTES_MAX = PlainHandshakeCheck.HEADER_BYTES + (16 << 10) + (2 << 10);
 
     private final DataWatch watch = new DataWatch();
     private final PostHandshakeLimit limit;

@@ -11,6 +11,7 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 /// A blocking connection to a server, with the TLS limits of [HandshakeLimit#outgoing()] and [JdkSslHandler].
@@ -89,6 +90,7 @@ public final class OutgoingSocket extends Socket {
         private final PlainHandshakeCheck content = new PlainHandshakeCheck();
         private int handshakeBytes;
         private int recordBytes;
+        private int largestRecordBytes;
 
         Records(InputStream plain) {
             this.plain = plain;
@@ -126,8 +128,22 @@ public final class OutgoingSocket extends Socket {
                     header.put(recordBytes, bytes, offset, count);
                 }
                 recordBytes += count;
+                if (recordBytes == HEADER_BYTES) {
+                    admitRecord(HEADER_BYTES + missingBytes());
+                }
             }
             return count;
+        }
+
+        /// The JDK enlarges two buffers as soon as it has the header, and keeps them.
+        private void admitRecord(int bytes) throws SSLException {
+            if (bytes > JdkSslHandler.RECORD_BYTES_MAX) {
+                throw new SSLException("a TLS record has more than " + JdkSslHandler.RECORD_BYTES_MAX + " bytes");
+            }
+            if (bytes > largestRecordBytes) {
+                largestRecordBytes = bytes;
+                PostHandshakeLimit.requireHeap();
+            }
         }
 
         /// The rest of the header, or else of the record.
