@@ -111,6 +111,11 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     private final Map<String, Open> byAddress = new ConcurrentHashMap<>();
     private final Semaphore strangers = new Semaphore(STRANGERS_MAX, true);
+
+    /// Limit the requests of all nodes together. They are separate, because hand-overs must not hold up leases.
+    private final Semaphore allGrants = new Semaphore(StateLimits.PROCESS.nodesMax());
+
+    private final Semaphore allHandOvers = new Semaphore(StateLimits.PROCESS.nodesMax());
     private volatile Supplier<ControlState> states = ControlState::empty;
     private volatile boolean isClosed;
     private volatile int channelsMax = Integer.MAX_VALUE;
@@ -257,9 +262,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     @Override
                     public void answered(StatusReply reply) {
                         if (reply.getAsksForHandOver()) {
-                            runOrDrop(handOvers, () -> handOver(shard.get(), node));
+                            runOrDrop(handOvers, allHandOvers, () -> handOver(shard.get(), node));
                         } else if (reply.hasAsksForLease()) {
-                            runOrDrop(grants, () -> grantLease(shard.get(), node, reply.getAsksForLease()));
+                            long fromNs = reply.getAsksForLease().getFromNs(); // the task must not keep the reply
+                            runOrDrop(grants, allGrants, () -> grantLease(shard.get(), node, fromNs));
                         } else {
                             listener.answered(withAdvice(StatusTrimming.trimmed(reply), shard.get()));
                         }
@@ -277,16 +283,22 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 });
     }
 
-    private void runOrDrop(Semaphore permits, Runnable request) {
-        if (permits.tryAcquire()) {
-            threads.execute(() -> {
-                try {
-                    request.run();
-                } finally {
-                    permits.release();
-                }
-            });
+    private void runOrDrop(Semaphore ofNode, Semaphore ofAll, Runnable request) {
+        if (!ofNode.tryAcquire()) {
+            return;
         }
+        if (!ofAll.tryAcquire()) {
+            ofNode.release();
+            return;
+        }
+        threads.execute(() -> {
+            try {
+                request.run();
+            } finally {
+                ofAll.release();
+                ofNode.release();
+            }
+        });
     }
 
     private StatusRequest statusRequest(Shard shard, NodeEntry node) {
@@ -298,10 +310,11 @@ public final class RpcChannels implements Probes, AutoCloseable {
         return request.build();
     }
 
-    private void grantLease(Shard shard, NodeEntry master, LeaseRequest request) {
+    private void grantLease(Shard shard, NodeEntry master, long fromNs) {
         var decider = leases;
         if (decider != null && decider.grant(shard.name(), master.getId())) {
             try {
+                var request = LeaseRequest.newBuilder().setFromNs(fromNs).build();
                 var ignored = node(shard, master, GRANT_MS_MAX).grantLease(request);
             } catch (StatusRuntimeException unanswered) {
                 // The master asks again.
