@@ -28,6 +28,9 @@ final class LeaseGrants implements Leases {
     /// A shorter lease could not be renewed in time.
     private static final int DURATION_MS_MIN = 500;
 
+    /// The terms list the other nodes of the shard. So replicas get them only in a shard of about 100 nodes at most.
+    private static final int REPLICA_TERMS_BYTES_MAX = 4 << 10;
+
     private static final long NO_TERM = -1;
 
     private final ControlGroup group;
@@ -95,11 +98,13 @@ final class LeaseGrants implements Leases {
 
     @Override
     public Optional<LeaseTerms> terms(Shard shard, String nodeId) {
+        boolean isMaster = shard.master().getId().equals(nodeId);
         // Outside a cluster, Redis Sentinels may promote a replica, which then could not get a lease.
-        if (!couldFailOver(shard) || (shard.plain() && !shard.master().getId().equals(nodeId))) {
+        if (!couldFailOver(shard) || (shard.plain() && !isMaster)) {
             return Optional.empty();
         }
-        return Optional.of(termsOfMaster(shard, nodeId));
+        return Optional.of(termsOfMaster(shard, nodeId))
+                .filter(terms -> isMaster || terms.getSerializedSize() <= REPLICA_TERMS_BYTES_MAX);
     }
 
     /// The terms for a node that becomes the master, whether or not this sentinel still leads the group.
