@@ -193,8 +193,8 @@ public final class RespReplicas implements AutoCloseable {
         var command = new RespWriter(ByteBufAllocator.DEFAULT);
         command.array(3);
         command.bulk(publication.getSharded() ? "SPUBLISH" : "PUBLISH");
-        command.bulk(publication.getChannel().toByteArray());
-        command.bulk(publication.getPayload().toByteArray());
+        command.bulk(publication.getChannel().asReadOnlyByteBuffer());
+        command.bulk(publication.getPayload().asReadOnlyByteBuffer());
         var bytes = command.take();
         if (bytes != null) {
             current.add(bytes);

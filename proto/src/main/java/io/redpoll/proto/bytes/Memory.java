@@ -3,6 +3,7 @@ package io.redpoll.proto.bytes;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
@@ -148,6 +149,12 @@ public final class Memory {
     public static void copy(byte[] from, int offset, long to, int length) {
         assert isLive(to, length);
         MemorySegment.copy(from, offset, ALL, ValueLayout.JAVA_BYTE, to, length);
+    }
+
+    /// Copies the remaining bytes, and leaves the position of the buffer as it is.
+    public static void copy(ByteBuffer from, long to) {
+        assert isLive(to, from.remaining());
+        MemorySegment.copy(MemorySegment.ofBuffer(from), 0, ALL, to, from.remaining());
     }
 
     public static void copy(long from, byte[] to, int offset, int length) {

@@ -9,6 +9,7 @@ import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Numbers;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -228,6 +229,15 @@ public final class RespWriter {
         ensure(HEADER_MAX + value.length + 2);
         unsafeHeader('$', value.length);
         raw(value);
+        crlf();
+    }
+
+    /// Writes the remaining bytes, and leaves the position of the buffer as it is.
+    public void bulk(ByteBuffer value) {
+        ensure(HEADER_MAX + value.remaining() + 2);
+        unsafeHeader('$', value.remaining());
+        Memory.copy(value, at);
+        at += value.remaining();
         crlf();
     }
 
