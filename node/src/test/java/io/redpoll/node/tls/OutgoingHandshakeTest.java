@@ -183,6 +183,7 @@ class OutgoingHandshakeTest {
     private String readOverSocket(ServerSocket server, int bytes) throws IOException {
         try (var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
+            plain.setSoTimeout(60_000);
             var in = plain.encrypt(tls.context(), HOST, server.getLocalPort()).in();
             return new String(in.readNBytes(bytes), StandardCharsets.UTF_8);
         }
