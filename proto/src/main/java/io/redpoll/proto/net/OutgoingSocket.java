@@ -21,6 +21,9 @@ import javax.net.ssl.SSLSocket;
 ///
 /// One thread reads at a time.
 public final class OutgoingSocket extends Socket {
+    /// The heap is checked whenever the records grow by this much, because a check may collect garbage.
+    private static final int RECORD_STEP_BYTES = 2 << 10;
+
     private final OutgoingCharge charge = new OutgoingCharge();
     private volatile boolean isInHandshake;
     private volatile boolean isEncrypted;
@@ -90,7 +93,7 @@ public final class OutgoingSocket extends Socket {
         private final PlainHandshakeCheck content = new PlainHandshakeCheck();
         private int handshakeBytes;
         private int recordBytes;
-        private int largestRecordBytes;
+        private int admittedRecordBytes = RECORD_STEP_BYTES;
 
         Records(InputStream plain) {
             this.plain = plain;
@@ -140,8 +143,8 @@ public final class OutgoingSocket extends Socket {
             if (bytes > JdkSslHandler.RECORD_BYTES_MAX) {
                 throw new SSLException("a TLS record has more than " + JdkSslHandler.RECORD_BYTES_MAX + " bytes");
             }
-            if (bytes > largestRecordBytes) {
-                largestRecordBytes = bytes;
+            if (bytes > admittedRecordBytes) {
+                admittedRecordBytes = bytes + RECORD_STEP_BYTES;
                 PostHandshakeLimit.requireHeap();
             }
         }
