@@ -23,6 +23,7 @@ import java.util.function.UnaryOperator;
 import org.apache.ratis.client.impl.ClientProtoUtils;
 import org.apache.ratis.proto.RaftProtos.RaftClientRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReplicationLevel;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.SetConfigurationRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -172,6 +173,11 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                     .mapToInt(member -> member.getRaftPeerProto().getSerializedSize())
                     .sum());
         }
+    }
+
+    /// @throws IOException if Ratis must not get the reply: see [LogPositions]
+    void admitVote(RequestVoteReplyProto reply) throws IOException {
+        positions.admit(reply.getLastEntry());
     }
 
     private RaftClientReply submit(ByteString bytes, long timeoutMs) throws IOException {

@@ -120,6 +120,9 @@ final class RaftTransport implements RaftServerRpc {
         var request = to(vote.getServerRequest()).setRequestVote(bytes(vote));
         var reply = RaftMessages.parse(RequestVoteReplyProto.getDefaultInstance(), call(request, serverMsMax));
         RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
+        if (service != null) {
+            service.admitVote(reply);
+        }
         return reply;
     }
 
