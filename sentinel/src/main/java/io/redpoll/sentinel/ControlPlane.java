@@ -46,6 +46,9 @@ public final class ControlPlane implements AutoCloseable {
 
     private static final long CLOSE_MS_MAX = 1_000;
 
+    /// Each refusal in an advice is a copy of a text that another process has chosen.
+    private static final int ADVISED_REFUSALS_MAX = 20;
+
     private final String id;
     private final boolean isInNode;
     private final Events events;
@@ -270,7 +273,12 @@ public final class ControlPlane implements AutoCloseable {
                 .getNodesList()
                 .forEach(node -> refusals.put(node.getHost() + ":" + node.getPort(), health.refusal(node)));
         refusals.values().removeIf(String::isEmpty);
-        refusals.forEach((peer, reason) -> advice.addFailoverProblems(peer + " refuses " + self + ": " + reason));
+        refusals.keySet().stream()
+                .limit(ADVISED_REFUSALS_MAX)
+                .forEach(peer -> advice.addFailoverProblems(peer + " refuses " + self + ": " + refusals.get(peer)));
+        if (refusals.size() > ADVISED_REFUSALS_MAX) {
+            advice.addFailoverProblems((refusals.size() - ADVISED_REFUSALS_MAX) + " more processes refuse " + self);
+        }
         return advice.build();
     }
 
