@@ -15,12 +15,10 @@ final class HyperLogLogSelfTest {
     /// The largest accepted error, in standard errors. It is exceeded by chance less than once in 10⁸ tests.
     private static final double ERRORS_MAX = 6;
 
-    private final SplittableRandom random = new SplittableRandom();
-    private final int sparseBytesMax;
+    /// Not `hll-sparse-max-bytes`, because each element scans the sparse encoding.
+    private static final int SPARSE_BYTES_MAX = 3_000;
 
-    HyperLogLogSelfTest(int sparseBytesMax) {
-        this.sparseBytesMax = sparseBytesMax;
-    }
+    private final SplittableRandom random = new SplittableRandom();
 
     /// Runs the test; returns a description of the error, or null if it passed.
     @Nullable
@@ -51,10 +49,10 @@ final class HyperLogLogSelfTest {
 
     private @Nullable String estimates(long number) {
         var dense = new HyperLogLogSketch();
-        dense.create(sparseBytesMax);
+        dense.create(SPARSE_BYTES_MAX);
         dense.toDense();
         var sparse = new HyperLogLogSketch();
-        sparse.create(sparseBytesMax);
+        sparse.create(SPARSE_BYTES_MAX);
         var element = new Slice();
         long salt = random.nextLong();
         int next = 1;
@@ -63,7 +61,7 @@ final class HyperLogLogSelfTest {
             dense.add(element.point(number, 8));
             sparse.add(element);
             if (added == next) {
-                if (added < sparseBytesMax / 2 && HyperLogLogSketch.isDense(sparse.address())) {
+                if (added < SPARSE_BYTES_MAX / 2 && HyperLogLogSketch.isDense(sparse.address())) {
                     return "sparse encoding not used";
                 }
                 long estimate = count(dense);

@@ -223,7 +223,7 @@ public final class HyperLogLogs {
     ///
     /// @return a description of the error, or null
     public @Nullable String selfTest() {
-        return new HyperLogLogSelfTest(bytesMax()).run();
+        return new HyperLogLogSelfTest().run();
     }
 
     private int bytesMax() {
