@@ -133,7 +133,7 @@ public final class RedisLogFormatter extends Formatter {
         var message = message(entry);
         var level = entry.getLevel();
         return switch (format) {
-            case LEGACY -> "%d:%c %s %c %s%n".formatted(pid, role.get(), timestamp(entry), sign(level), message);
+            case LEGACY -> "%d:%c %s %c %s%n".formatted(pid, role.get(), timestamp(entry), sign(level), indented(message));
             case LOGFMT ->
                 "pid=%d role=%s timestamp=\"%s\" level=%s message=%s%n"
                         .formatted(pid, roleName(), timestamp(entry), levelName(level), quoted(message));
@@ -174,6 +174,11 @@ public final class RedisLogFormatter extends Formatter {
             case SENTINEL -> "sentinel";
             default -> "primary";
         };
+    }
+
+    /// Indents all lines but the first, so that a text from another process cannot imitate a log line.
+    private static String indented(String text) {
+        return String.join("\n  ", text.lines().toList());
     }
 
     private static String quoted(String text) {

@@ -44,6 +44,13 @@ class RedisLogFormatterTest {
     }
 
     @Test
+    void messageCannotImitateAnotherLine() {
+        var lines = lines(RedisLogFormatter.Format.LEGACY, RedisLogFormatter.TimestampFormat.LEGACY);
+        var text = lines.format(new LogRecord(Level.INFO, "Refused: a\n1:X b\r1:X c"));
+        assertTrue(text.endsWith(" * Refused: a\n  1:X b\n  1:X c\n"), text);
+    }
+
+    @Test
     void onlyBugsAreLoggedWithAStackTrace() {
         var lines = lines(RedisLogFormatter.Format.LEGACY, RedisLogFormatter.TimestampFormat.LEGACY);
         var entry = new LogRecord(Level.SEVERE, "The failover failed");
