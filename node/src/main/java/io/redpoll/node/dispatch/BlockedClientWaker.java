@@ -277,7 +277,7 @@ final class BlockedClientWaker {
             return;
         }
         long beganNs = System.nanoTime();
-        invalidator.hold();
+        invalidator.hold(wait.session());
         try {
             run(wait, request, beganNs, nowMs);
         } catch (CommandException e) {

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,13 @@ public final class Invalidator {
     private final TrackingTable.Ids ids = new TrackingTable.Ids();
     private final KeyPositions positions = new KeyPositions();
     private List<Invalidation> own = new ArrayList<>();
-    private final List<Runnable> held = new ArrayList<>();
+
+    /// The messages for the blocked session that is being served. Above [#UNCHARGED_BYTES_MAX], a single invalidation
+    /// of all keys replaces them.
+    private final List<Invalidation> held = new ArrayList<>();
+
+    private long heldBytes;
+    private @Nullable Session served;
 
     /// Keys changed since the last [#endBatch()], each with the session that changed it last; for changes without a
     /// session, with this thread's own marker.
@@ -66,7 +73,6 @@ public final class Invalidator {
     private @Nullable Session changer;
 
     private boolean replying;
-    private boolean holding;
 
     public Invalidator(Tracking tracking) {
         this.tracking = tracking;
@@ -95,15 +101,19 @@ public final class Invalidator {
     }
 
     /// Called before a blocked session is served. Messages to it wait for [#release()].
-    public void hold() {
-        holding = true;
+    public void hold(Session blocked) {
+        served = blocked.ofClient();
     }
 
     /// Called when the blocked session has its reply.
     public void release() {
-        holding = false;
-        held.forEach(Runnable::run);
+        var to = Objects.requireNonNull(served);
+        for (var message : held) {
+            to.mailbox().put(message, Invalidation.OF_MANY);
+        }
         held.clear();
+        heldBytes = 0;
+        served = null;
     }
 
     /// Called after each batch of commands, and after each step of a background task that changes keys.
@@ -296,8 +306,8 @@ public final class Invalidator {
     }
 
     private void send(Session to, Invalidation message) {
-        if (to != current && holding) {
-            held.add(() -> to.mailbox().put(message, Invalidation.OF_MANY));
+        if (to != current && to == served) {
+            keepHeld(message);
         } else if (to != current) {
             to.mailbox().put(message, Invalidation.OF_MANY);
         } else if (replying) {
@@ -305,6 +315,16 @@ public final class Invalidator {
         } else if (ownBytes <= NAMES_BYTES_MAX) {
             ownBytes += message.bytes() + NAME_HEAP_BYTES;
             write(ownBytes <= NAMES_BYTES_MAX ? message : Invalidation.OF_MANY, to);
+        }
+    }
+
+    private void keepHeld(Invalidation message) {
+        heldBytes += message.bytes() + NAME_HEAP_BYTES;
+        if (heldBytes <= UNCHARGED_BYTES_MAX) {
+            held.add(message);
+        } else {
+            held.clear();
+            held.add(Invalidation.OF_MANY);
         }
     }
 

@@ -2,11 +2,14 @@ package io.redpoll.node.pubsub;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.TestServers;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class TrackingCommandsTest {
@@ -59,6 +62,27 @@ class TrackingCommandsTest {
                 < $2-0
                 t< [$invalidate, [$s]]
                 """);
+    }
+
+    @Test
+    void servedClientGetsASummaryIfManyOfItsKeysLeaveTheTable() throws IOException {
+        try (var node = TestServers.start("--tracking-table-max-keys", "10");
+                var reader = new RespClient(node.port());
+                var writer = new RespClient(node.port())) {
+            var keys = IntStream.range(0, 2_000).mapToObj(i -> " s" + i).collect(joining());
+            reader.ask("HELLO 3");
+            reader.ask("CLIENT TRACKING ON");
+            reader.sendInline("XREAD BLOCK 0 STREAMS" + keys + " 0".repeat(2_000));
+            Await.info(writer, "clients", "blocked_clients:1");
+
+            writer.ask("XADD s0 1 f v");
+
+            var message = reader.read();
+            while (message.startsWith("[$invalidate")) {
+                message = reader.read();
+            }
+            assertEquals("[$invalidate, $nil]", reader.read());
+        }
     }
 
     @Test
