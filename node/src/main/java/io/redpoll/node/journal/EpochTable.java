@@ -18,7 +18,7 @@ public final class EpochTable {
 
     /// The maximum number of epochs in the table. The records of older epochs are not kept, so no follower can ask for
     /// them.
-    static final int STARTS_MAX = 512;
+    public static final int STARTS_MAX = 512;
 
     /// The limit for an epoch or an offset from a peer. The files allow 18 digits, so it leaves room to count on.
     public static final long NUMBER_MAX = 1L << 59;

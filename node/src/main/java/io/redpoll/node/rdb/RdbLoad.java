@@ -2,7 +2,6 @@ package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.Keyspace;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.function.BooleanSupplier;
@@ -135,7 +134,7 @@ public final class RdbLoad {
                 reader.count();
                 reader.count();
             }
-            case RdbOpcode.AUX -> aux(reader.key().toString(), new String(reader.text(), StandardCharsets.UTF_8));
+            case RdbOpcode.AUX -> aux(reader.key().toString(), reader.auxValue());
             case RdbOpcode.SLOT_INFO -> {
                 for (int i = 0; i < 3; i++) {
                     reader.count();

@@ -35,6 +35,9 @@ public final class RdbReader implements AutoCloseable {
     /// Its bytes, and a string with two bytes for each character.
     private static final int COPIES_OF_A_TEXT = 3;
 
+    /// More than the longest [SavedPosition].
+    private static final int AUX_BYTES_MAX = 256 << 10;
+
     private static final int ENCODED = 3;
     private static final String MODULE_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
@@ -393,7 +396,13 @@ public final class RdbReader implements AutoCloseable {
         }
     }
 
-    /// Reads a string and copies it to the heap: the source of a function library, or the value of an AUX field.
+    /// Reads the value of an AUX field. Returns an empty text if it is longer than any value that is used here.
+    String auxValue() throws RdbException {
+        var value = string(second);
+        return value.length() > AUX_BYTES_MAX ? "" : new String(value.toBytes(AUX_BYTES_MAX), StandardCharsets.UTF_8);
+    }
+
+    /// Reads the source of a function library, and copies it to the heap.
     byte[] text() throws RdbException {
         var text = string(second);
         if (text.length() > TEXT_BYTES_MAX) {

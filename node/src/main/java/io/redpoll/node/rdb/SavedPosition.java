@@ -37,7 +37,7 @@ public record SavedPosition(String owner, long offset, EpochTable epochs) {
     /// Returns null if the text is damaged, because the data can be used without the position.
     static @Nullable SavedPosition parse(String text) {
         try {
-            var words = text.split(" ", -1);
+            var words = text.split(" ", 2 + EpochTable.STARTS_MAX);
             var starts = new ArrayList<EpochTable.Start>();
             for (int i = 2; i < words.length; i++) {
                 var parts = words[i].split(":", 3);
@@ -47,7 +47,9 @@ public record SavedPosition(String owner, long offset, EpochTable epochs) {
                         URLDecoder.decode(parts[2], StandardCharsets.UTF_8)));
             }
             long offset = Long.parseLong(words[1]);
-            boolean isSound = !starts.isEmpty() && offset >= starts.getLast().offset();
+            boolean isSound = !starts.isEmpty()
+                    && offset >= starts.getLast().offset()
+                    && starts.stream().allMatch(start -> EpochTable.isStorable(start.epoch(), start.coordinator()));
             return isSound ? new SavedPosition(words[0], offset, EpochTable.of(starts)) : null;
         } catch (IllegalArgumentException | IndexOutOfBoundsException damaged) {
             return null;

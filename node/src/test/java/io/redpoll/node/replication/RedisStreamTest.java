@@ -93,6 +93,15 @@ class RedisStreamTest {
         awaitReply("$1", "GET key");
     }
 
+    /// The length 0x80 is followed by four bytes. This one is 48 MiB, more than a library may have.
+    @Test
+    void longAuxiliaryFieldIsSkipped() throws IOException {
+        var auxiliaryField = "\u00fa\u0010redpoll-position\u0080\3\0\0\0" + "a ".repeat(24 << 20);
+        master.nextLink().sendFile(auxiliaryField).send(command("SET key 1"));
+
+        awaitReply("$1", "GET key");
+    }
+
     @Test
     void keysExpireWhenTheMasterSaysSo() throws IOException {
         var link = master.nextLink().sendEmptyFile();
