@@ -37,6 +37,7 @@ final class MapCheck {
         }
         for (var shard : map.getShardsList()) {
             require(Ids.isValid(shard.getId()) && Ids.isValid(shard.getMaster()), "a shard is invalid");
+            require(Ids.isValid(shard.getName()), "the name of a shard is invalid");
             require(shard.getMaster().length() <= MASTER_ID_LENGTH_MAX, "the ID of a master is too long");
             checkSlots(shard.getSlotsList());
             checkSlots(shard.getMovedAwayList());

@@ -186,9 +186,11 @@ class ControlLinkTest {
     void largeEntriesOfAMapAreRefused() {
         var node = ClusterMap.newBuilder().addNodes(NodeEntry.newBuilder().setHostname("x".repeat(10_000)));
         var shard = ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().setMaster("x".repeat(500)));
+        var name = ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().setName("x".repeat(10_000)));
 
         assertThrows(IllegalArgumentException.class, () -> MapCheck.check(node.build()));
         assertThrows(IllegalArgumentException.class, () -> MapCheck.check(shard.build()));
+        assertThrows(IllegalArgumentException.class, () -> MapCheck.check(name.build()));
     }
 
     @Test
