@@ -11,6 +11,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -48,6 +49,9 @@ public final class RedisLogFormatter extends Formatter {
     public static final char REPLICA = 'S';
     public static final char SENTINEL = 'X';
     public static final char BEFORE_START = 'C';
+
+    /// Longer texts are truncated, because they may come from another process, and a line takes many copies of them.
+    private static final int TEXT_LENGTH_MAX = 16 << 10;
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern(
                     "dd MMM yyyy HH:mm:ss.SSS", Locale.ENGLISH)
@@ -133,7 +137,8 @@ public final class RedisLogFormatter extends Formatter {
         var message = message(entry);
         var level = entry.getLevel();
         return switch (format) {
-            case LEGACY -> "%d:%c %s %c %s%n".formatted(pid, role.get(), timestamp(entry), sign(level), indented(message));
+            case LEGACY ->
+                "%d:%c %s %c %s%n".formatted(pid, role.get(), timestamp(entry), sign(level), indented(message));
             case LOGFMT ->
                 "pid=%d role=%s timestamp=\"%s\" level=%s message=%s%n"
                         .formatted(pid, roleName(), timestamp(entry), levelName(level), quoted(message));
@@ -145,19 +150,34 @@ public final class RedisLogFormatter extends Formatter {
 
     /// Only a bug gets a stack trace. Ratis attaches one also to ordinary failures.
     private String message(LogRecord entry) {
-        var message = String.valueOf(formatMessage(entry));
+        var message = truncated(String.valueOf(formatMessage(withTruncatedTexts(entry))));
         var thrown = entry.getThrown();
         if (thrown == null) {
             return message;
         }
         if (ErrorText.isExternal(thrown)
                 || String.valueOf(entry.getLoggerName()).startsWith("org.apache.ratis.")) {
-            var reason = ErrorText.of(thrown);
+            var reason = truncated(ErrorText.of(thrown));
             return message.contains(reason) ? message : message + ": " + reason;
         }
         var trace = new StringWriter();
         thrown.printStackTrace(new PrintWriter(trace));
-        return message + "\n" + trace.toString().stripTrailing();
+        return message + "\n" + truncated(trace.toString()).stripTrailing();
+    }
+
+    private static LogRecord withTruncatedTexts(LogRecord entry) {
+        var copy = new LogRecord(entry.getLevel(), truncated(String.valueOf(entry.getMessage())));
+        copy.setResourceBundle(entry.getResourceBundle());
+        if (entry.getParameters() != null) {
+            copy.setParameters(Arrays.stream(entry.getParameters())
+                    .map(parameter -> parameter instanceof String text ? truncated(text) : parameter)
+                    .toArray());
+        }
+        return copy;
+    }
+
+    private static String truncated(String text) {
+        return text.length() <= TEXT_LENGTH_MAX ? text : text.substring(0, TEXT_LENGTH_MAX - 3) + "...";
     }
 
     private String timestamp(LogRecord entry) {

@@ -12,6 +12,7 @@ import java.util.logging.LogRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class RedisLogFormatterTest {
     @ParameterizedTest
@@ -48,6 +49,19 @@ class RedisLogFormatterTest {
         var lines = lines(RedisLogFormatter.Format.LEGACY, RedisLogFormatter.TimestampFormat.LEGACY);
         var text = lines.format(new LogRecord(Level.INFO, "Refused: a\n1:X b\r1:X c"));
         assertTrue(text.endsWith(" * Refused: a\n  1:X b\n  1:X c\n"), text);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void longTextsAreTruncated(RedisLogFormatter.Format format) {
+        var text = "\1".repeat(1 << 20);
+        var entry = new LogRecord(Level.INFO, "Shard {0}" + text);
+        entry.setParameters(new Object[] {text});
+        entry.setThrown(new IllegalStateException(text));
+
+        var line = lines(format, RedisLogFormatter.TimestampFormat.LEGACY).format(entry);
+
+        assertTrue(line.contains("Shard ") && line.length() < 256 << 10, line.length() + " characters");
     }
 
     @Test
