@@ -1,5 +1,8 @@
 package io.redpoll.proto.peer;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -26,6 +29,8 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
 
     /// The limit for the state of a node, which a sentinel keeps for each node.
     private static final int STATE_BYTES_MAX = 32 << 10;
+
+    private static final int TEXT_LENGTH_MAX = 4 << 10;
 
     @Override
     @SuppressWarnings("unchecked") // only the listener gets replies, and it is replaced
@@ -61,6 +66,27 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
         return message;
     }
 
+    /// Truncates the reason of a reply and its other texts, and drops its unknown fields, because the caller may keep
+    /// them after the charge has ended. A reply without such texts stays as it is: it is a map, or data.
+    @SuppressWarnings("unchecked") // a builder makes a message of the same class
+    static <R> R withShortTexts(R reply) {
+        var message = (Message) reply;
+        Message.Builder shortened = null;
+        for (var field : message.getDescriptorForType().getFields()) {
+            if (field.getType() == FieldDescriptor.Type.STRING && !field.isRepeated()) {
+                shortened = shortened == null ? message.toBuilder() : shortened;
+                if (message.getField(field) instanceof String text && text.length() > TEXT_LENGTH_MAX) {
+                    shortened.setField(field, text.substring(0, TEXT_LENGTH_MAX));
+                }
+            }
+        }
+        return shortened == null
+                ? reply
+                : (R) shortened
+                        .setUnknownFields(UnknownFieldSet.getDefaultInstance())
+                        .build();
+    }
+
     private static final class Receiver<R> extends ClientCall.Listener<InputStream> {
         private final ClientCall<?, ?> call;
         private final MethodDescriptor<?, R> method;
@@ -84,7 +110,8 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
         @Override
         public void onMessage(InputStream encoded) {
             try {
-                caller.onMessage(MessageParser.parse(method.getResponseMarshaller(), encoded, this::charge));
+                var reply = MessageParser.parse(method.getResponseMarshaller(), encoded, this::charge);
+                caller.onMessage(chargedBytes > 0 ? withShortTexts(reply) : reply);
             } catch (IOException refused) {
                 throw abort(new UncheckedIOException(refused));
             } catch (RuntimeException thrown) {
