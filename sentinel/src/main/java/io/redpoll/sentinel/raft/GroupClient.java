@@ -3,6 +3,7 @@ package io.redpoll.sentinel.raft;
 import io.grpc.Context;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.HashMap;
@@ -80,6 +81,7 @@ final class GroupClient implements AutoCloseable {
         var message = Message.valueOf(ByteString.copyFrom(entry.build().toByteArray()));
         return send(
                 members,
+                entry.hasProposal() ? StateLimits.PROCESS.stateBytesMax() : 0,
                 to -> RaftClientRequest.newBuilder()
                         .setClientId(id)
                         .setServerId(to)
@@ -100,8 +102,8 @@ final class GroupClient implements AutoCloseable {
                 .setServersInCurrentConf(existing.stream().map(Peer::toRaft).toList())
                 .setServersInNewConf(next.stream().map(Peer::toRaft).toList())
                 .build();
-        var change = start(
-                () -> send(existing, to -> new SetConfigurationRequest(id, to, RaftInstance.GROUP, call, arguments)));
+        var change = start(() ->
+                send(existing, 0, to -> new SetConfigurationRequest(id, to, RaftInstance.GROUP, call, arguments)));
         // If the leader has missed a reply from a new member, it learns that the member is up to date only after
         // sending another entry.
         Future<RaftClientReply> emptyEntry = null;
@@ -121,16 +123,17 @@ final class GroupClient implements AutoCloseable {
         transport.addRaftPeers(List.of(leader.toRaft()));
         var request = new TransferLeadershipRequest(
                 id, leader.raftId(), RaftInstance.GROUP, CallId.getAndIncrement(), successor.raftId(), timeoutMs);
-        if (!transport.send(request, timeoutMs + WAIT_MS).isSuccess()) {
+        if (!transport.send(request, timeoutMs + WAIT_MS, 0).isSuccess()) {
             throw new IOException(successor.member() + " has not become the leader");
         }
     }
 
-    private RaftClientReply send(List<Peer> members, Function<RaftPeerId, RaftClientRequest> request)
+    /// @param mapBytesMax see [RaftTransport#send]
+    private RaftClientReply send(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> request)
             throws IOException {
         admit(members);
         transport.addRaftPeers(members.stream().map(Peer::toRaft).toList());
-        try (var attempts = new Attempts(members, request)) {
+        try (var attempts = new Attempts(members, mapBytesMax, request)) {
             return attempts.run();
         }
     }
@@ -144,6 +147,7 @@ final class GroupClient implements AutoCloseable {
     /// The attempts to get one request to the leader.
     private final class Attempts implements AutoCloseable {
         private final List<Peer> members;
+        private final int mapBytesMax;
         private final Function<RaftPeerId, RaftClientRequest> request;
         private final long beganNs = System.nanoTime();
         private final Map<RaftPeerId, Future<RaftClientReply>> open = new HashMap<>();
@@ -159,8 +163,9 @@ final class GroupClient implements AutoCloseable {
 
         private int turn;
 
-        Attempts(List<Peer> members, Function<RaftPeerId, RaftClientRequest> request) {
+        Attempts(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> request) {
             this.members = members;
+            this.mapBytesMax = mapBytesMax;
             this.request = request;
         }
 
@@ -213,8 +218,8 @@ final class GroupClient implements AutoCloseable {
         private @Nullable RaftClientReply ask(RaftPeerId member) throws IOException {
             var call = open.computeIfAbsent(
                     member,
-                    _ -> start(
-                            context.wrap(() -> transport.send(request.apply(member), REQUEST_MS_MAX - elapsedMs()))));
+                    _ -> start(context.wrap(
+                            () -> transport.send(request.apply(member), REQUEST_MS_MAX - elapsedMs(), mapBytesMax))));
             RaftClientReply reply;
             try {
                 reply = await(call, WAIT_MS);

@@ -193,7 +193,9 @@ final class RaftTransport implements RaftServerRpc {
     }
 
     /// Sends a client's request to the member that it names.
-    RaftClientReply send(RaftClientRequest asked, long timeoutMs) throws IOException {
+    ///
+    /// @param mapBytesMax the size of the cluster map that the reply may contain; the caller has reserved its heap
+    RaftClientReply send(RaftClientRequest asked, long timeoutMs, int mapBytesMax) throws IOException {
         var request = RaftRequest.newBuilder().setRecipient(asked.getServerId().toString());
         switch (asked) {
             case SetConfigurationRequest members ->
@@ -202,7 +204,7 @@ final class RaftTransport implements RaftServerRpc {
                 request.setTransferLeadership(bytes(ClientProtoUtils.toTransferLeadershipRequestProto(transfer)));
             default -> request.setSubmit(bytes(ClientProtoUtils.toRaftClientRequestProto(asked)));
         }
-        return RaftMessages.clientReply(call(request, timeoutMs));
+        return RaftMessages.clientReply(call(request, timeoutMs, mapBytesMax));
     }
 
     private static RaftRequest.Builder to(RaftRpcRequestProto header) {
@@ -214,6 +216,10 @@ final class RaftTransport implements RaftServerRpc {
     }
 
     private ByteBuffer call(RaftRequest.Builder request, long timeoutMs) throws IOException {
+        return call(request, timeoutMs, 0);
+    }
+
+    private ByteBuffer call(RaftRequest.Builder request, long timeoutMs, int mapBytesMax) throws IOException {
         var id = request.getRecipient();
         var service = own;
         if (service != null && service.isRecipient(id)) {
@@ -223,7 +229,6 @@ final class RaftTransport implements RaftServerRpc {
         if (member == null) {
             throw new IOException("the address of " + id + " is not known");
         }
-        int mapBytesMax = request.hasSubmit() ? StateLimits.PROCESS.stateBytesMax() : 0;
         try {
             return RaftGrpc.newBlockingStub(channels.apply(member))
                     .withMaxInboundMessageSize(REPLY_BYTES_MAX + mapBytesMax)

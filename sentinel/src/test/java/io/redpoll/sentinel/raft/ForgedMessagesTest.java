@@ -208,7 +208,7 @@ class ForgedMessagesTest {
                 .build();
         var request = new SetConfigurationRequest(
                 ClientId.randomId(), self.founder().raftId(), RaftInstance.GROUP, 1, arguments);
-        assertRefused("list of members", () -> forger.send(request, 30_000));
+        assertRefused("list of members", () -> forger.send(request, 30_000, 0));
     }
 
     @Test
