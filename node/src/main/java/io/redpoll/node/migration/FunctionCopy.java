@@ -2,6 +2,7 @@ package io.redpoll.node.migration;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.dispatch.DispatchContext;
@@ -57,11 +58,12 @@ final class FunctionCopy {
         }
         up.onNext(SlotData.newBuilder().setConfirm(true).build());
         try {
-            var refusal = answer.get().getRefusal();
-            up.onCompleted();
-            return refusal;
+            return answer.get().getRefusal();
         } catch (ExecutionException failed) {
             return PeerErrors.reason(failed);
+        } finally {
+            // After a half-close, the target could keep the call and its unsent messages until the deadline.
+            up.onError(Status.CANCELLED.asException());
         }
     }
 
