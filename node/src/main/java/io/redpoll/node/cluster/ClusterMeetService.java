@@ -34,6 +34,7 @@ import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -349,15 +350,22 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     @Override
     public void join(JoinRequest request, StreamObserver<JoinReply> replies) {
         try {
-            var other = new HostAndPort(request.getHost(), request.getPort());
+            var other = checkedAddress(request.getHost(), request.getPort());
             var reason = isComplete(request.getMap()) ? joinWith(request.getMap(), other) : acceptInvitation(other);
             replies.onNext(JoinReply.newBuilder()
                     .setReason(reason == null ? "" : reason)
                     .build());
             replies.onCompleted();
-        } catch (InterruptedException closing) {
-            replies.onError(failure(closing));
+        } catch (IOException | InterruptedException e) {
+            replies.onError(failure(e));
         }
+    }
+
+    private static HostAndPort checkedAddress(String host, int port) throws IOException {
+        if (!HostAndPort.isValid(host, port)) {
+            throw new IOException("the request has an invalid address");
+        }
+        return new HostAndPort(host, port);
     }
 
     private @Nullable String acceptInvitation(HostAndPort other) throws InterruptedException {
@@ -427,10 +435,12 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             if (request.getOthersCount() > MapCheck.SENTINELS_MAX) {
                 throw new IOException("the request names too many sentinels");
             }
+            var others = new ArrayList<HostAndPort>();
+            for (var other : request.getOthersList()) {
+                others.add(checkedAddress(other.getHost(), other.getPort()));
+            }
             control.located(request.getAskedHost());
-            hosting.start(request.getOthersList().stream()
-                    .map(other -> new HostAndPort(other.getHost(), other.getPort()))
-                    .toList());
+            hosting.start(others);
             return ownSentinel();
         });
     }

@@ -22,6 +22,7 @@ import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.HandOverRequest;
 import io.redpoll.proto.rpc.HostRequest;
+import io.redpoll.proto.rpc.JoinRequest;
 import io.redpoll.proto.rpc.JoiningGrpc;
 import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.NodeEntry;
@@ -265,6 +266,22 @@ class ControlLinkTest {
 
             assertEquals(
                     "the request names too many sentinels", refusal.getStatus().getDescription());
+        }
+    }
+
+    @Test
+    void invalidAddressesAreRefused() throws IOException {
+        try (var node = startNode();
+                var peer = new TestPeer(node.port())) {
+            var joining = JoiningGrpc.newBlockingStub(peer.channel);
+            var withoutHost = HostRequest.newBuilder().addOthers(SentinelEntry.getDefaultInstance());
+            var withHighPort = JoinRequest.newBuilder().setHost("a").setPort(70_000);
+
+            var first = assertThrows(StatusRuntimeException.class, () -> joining.host(withoutHost.build()));
+            var second = assertThrows(StatusRuntimeException.class, () -> joining.join(withHighPort.build()));
+
+            assertEquals("the request has an invalid address", first.getStatus().getDescription());
+            assertEquals("the request has an invalid address", second.getStatus().getDescription());
         }
     }
 }
