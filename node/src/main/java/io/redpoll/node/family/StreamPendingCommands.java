@@ -240,7 +240,7 @@ public final class StreamPendingCommands implements Family {
         private long retryCount = NONE;
         private boolean force;
 
-        /// Whether FORCE was given twice by a server: the entry becomes pending even if the stream does not have it.
+        /// Whether a node has written FORCE twice: the entry becomes pending even if the stream does not have it.
         private boolean isFromSnapshot;
 
         private boolean justId;
@@ -260,7 +260,7 @@ public final class StreamPendingCommands implements Family {
             while (options.next()) {
                 var word = options.current();
                 if (options.is("FORCE")) {
-                    isFromSnapshot = force && retryCount != NONE && call.isFromServer();
+                    isFromSnapshot = force && retryCount != NONE && call.isFromJournal();
                     force = true;
                 } else if (options.is("JUSTID")) {
                     justId = true;

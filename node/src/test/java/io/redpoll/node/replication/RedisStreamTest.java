@@ -73,6 +73,22 @@ class RedisStreamTest {
     }
 
     @Test
+    void claimThatRepeatsForceReachesTheJournal() throws IOException {
+        var link = master.nextLink().sendEmptyFile();
+        link.send(command("XADD s 1-1 f v") + command("XGROUP CREATE s g 0") + command("INCR last"));
+        awaitReply("$1", "GET last");
+        try (var replica = TestServers.start("--replicaof", "127.0.0.1 " + node.port());
+                var reader = new RespClient(replica.port())) {
+            Await.info(reader, "replication", "master_link_status:up");
+
+            link.send(command("XCLAIM s g new 0 1-1 RETRYCOUNT 1 FORCE FORCE") + command("INCR last"));
+
+            Await.until("all writes have arrived", () -> reader.ask("GET last").equals("$2"));
+            assertEquals("[:1, $1-1, $1-1, [[$new, $1]]]", reader.ask("XPENDING s g"));
+        }
+    }
+
+    @Test
     void expiryOfAFieldMayHaveSeveralConditionsAsInValkey() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         link.send(command("HSET h f 1 g 2")
