@@ -69,7 +69,7 @@ final class PendingTable implements AutoCloseable {
 
     private StreamId readEntry() throws RdbException {
         var id = readId();
-        deliveredMs = from.littleEndian();
+        deliveredMs = Math.max(0, from.littleEndian()); // XCLAIM cannot recreate a negative time
         deliveries = from.length();
         return id;
     }

@@ -1,5 +1,7 @@
 package io.redpoll.node.recovery;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.redpoll.node.dispatch.ModelNode;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
@@ -30,6 +32,24 @@ class StreamCountersTest {
             node.expect("+OK", "RESTORE", "few", 0, payload("13", "0101 0101 0000 00 00"));
             node.expect("+OK", "RESTORE", "negative", 0, payload("13", "0101 0101 0000 81ffffffffffffffff 00"));
         }
+    }
+
+    @Test
+    void negativeDeliveryTimeBecomesZero() {
+        try (var node = new ModelNode()) {
+            node.expect("+OK", "RESTORE", "negative", 0, withPendingEntry("fbffffffffffffff"));
+            node.expect("+OK", "RESTORE", "zero", 0, withPendingEntry("0000000000000000"));
+
+            assertEquals(node.ask("XINFO", "STREAM", "zero", "FULL"), node.ask("XINFO", "STREAM", "negative", "FULL"));
+        }
+    }
+
+    /// The group `g` has delivered the entry to the consumer `c`.
+    private static byte[] withPendingEntry(String deliveredMs) {
+        var id = "0000000000000001 0000000000000001";
+        var group = "0167 0101 01" + "01" + id + deliveredMs + "01";
+        var consumer = "0163 0100000000000000" + "01" + id;
+        return payload("13", "0101 0101 0000 01" + "01" + group + "01" + consumer);
     }
 
     private static byte[] payload(String type, String metadata) {
