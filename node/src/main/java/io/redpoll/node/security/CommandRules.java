@@ -12,6 +12,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The commands that a user may run: the result of rules such as `+@read -keys +config|get`. Immutable.
@@ -23,8 +24,15 @@ final class CommandRules {
     /// The heap size of a string in a collection, without its text.
     private static final long STRING_BYTES = 56;
 
-    static final CommandRules NONE = new CommandRules(false, new BitSet(), Map.of(), List.of("-" + ALL));
-    static final CommandRules EVERYTHING = new CommandRules(true, new BitSet(), Map.of(), List.of("+" + ALL));
+    static final CommandRules NONE = new CommandRules(false, new BitSet(), Map.of(), List.of(new Rule("-" + ALL)));
+    static final CommandRules EVERYTHING = new CommandRules(true, new BitSet(), Map.of(), List.of(new Rule("+" + ALL)));
+
+    /// @param bytes its heap size, kept so that later rules need not scan a long text again
+    private record Rule(String text, long bytes) {
+        Rule(String text) {
+            this(text, bytesOf(text));
+        }
+    }
 
     private final boolean allowsAll;
     private final long bytes;
@@ -36,15 +44,15 @@ final class CommandRules {
     private final Map<Integer, List<String>> firstArguments;
 
     /// A short list of rules that produces these permissions. The first rule is `+@all` or `-@all`.
-    private final List<String> rules;
+    private final List<Rule> rules;
 
     private CommandRules(
-            boolean allowsAll, BitSet allowed, Map<Integer, List<String>> firstArguments, List<String> rules) {
+            boolean allowsAll, BitSet allowed, Map<Integer, List<String>> firstArguments, List<Rule> rules) {
         this.allowsAll = allowsAll;
         this.allowed = allowed;
         this.firstArguments = firstArguments;
         this.rules = rules;
-        this.bytes = rules.stream().mapToLong(CommandRules::bytesOf).sum();
+        this.bytes = rules.stream().mapToLong(Rule::bytes).sum();
     }
 
     boolean allowsAll() {
@@ -98,11 +106,12 @@ final class CommandRules {
             allowFirstArgument(name, allows, table, words);
             // Rules that a later one has revoked count, too, because they are saved and loaded again.
             var added = "+" + name;
-            var others = rules.stream().filter(known -> known.contains("|") && !known.equals(added));
+            var others = rules.stream().filter(known -> known.text.contains("|") && !known.text.equals(added));
             Permissions.requireRoom((int) others.count());
         }
         var list = listed((allows ? "+" : "-") + name);
-        boolean isAll = list.stream().allMatch(known -> known.startsWith("+")); // the first one is about all commands
+        // The first rule is about all commands.
+        boolean isAll = list.stream().allMatch(known -> known.text.startsWith("+"));
         return new CommandRules(isAll, next, Map.copyOf(words), list);
     }
 
@@ -149,17 +158,17 @@ final class CommandRules {
 
     /// Returns the list of rules with one more rule. The new rule replaces earlier rules for the same name and for its
     /// subcommands.
-    private List<String> listed(String rule) {
+    private List<Rule> listed(String rule) {
         var name = rule.substring(1);
-        var next = new ArrayList<String>();
+        var next = new ArrayList<Rule>();
         for (var earlier : rules) {
-            boolean isReplaced = earlier.startsWith(name, 1)
-                    && (earlier.length() == rule.length() || earlier.charAt(rule.length()) == '|');
+            boolean isReplaced = earlier.text.startsWith(name, 1)
+                    && (earlier.text.length() == rule.length() || earlier.text.charAt(rule.length()) == '|');
             if (!isReplaced) {
                 next.add(earlier);
             }
         }
-        next.add(rule);
+        next.add(new Rule(rule));
         return List.copyOf(next);
     }
 
@@ -177,6 +186,6 @@ final class CommandRules {
     /// The format of ACL LIST.
     @Override
     public String toString() {
-        return String.join(" ", rules);
+        return rules.stream().map(Rule::text).collect(Collectors.joining(" "));
     }
 }

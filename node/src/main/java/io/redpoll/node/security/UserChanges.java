@@ -1,5 +1,6 @@
 package io.redpoll.node.security;
 
+import com.google.common.collect.Lists;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
@@ -370,7 +371,8 @@ public final class UserChanges {
     private void apply(ClusterUsers next, CommandTable table) {
         var record = configured;
         var lines = record == null ? next.getUsersList() : record.withEdits(next.getUsersList());
-        replaceAll(lines.stream().map(line -> List.of(line.split(" "))).toList(), table, null);
+        // A view, so that only the words of one line are in the heap at a time.
+        replaceAll(Lists.transform(lines, line -> List.of(line.split(" "))), table, null);
         agreed = next;
     }
 

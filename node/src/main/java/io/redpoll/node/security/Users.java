@@ -328,14 +328,17 @@ public final class Users {
     }
 
     /// Checks users from a peer. They may take three times the share, because other nodes may have a larger heap.
-    /// They must stay valid if `acl-pubsub-default` becomes `allchannels`, which allows fewer rules.
+    /// They must stay valid if `acl-pubsub-default` becomes `allchannels`, which allows fewer rules. Rules that
+    /// leave nothing in the account count, too, which limits the time for parsing.
     ///
     /// @throws CommandException if they are invalid or too large
     void requireLoadable(List<String> lines, CommandTable table) {
         long roomBytes = 3 * HeapBudget.USERS.bytesMax();
         var names = new HashSet<String>();
         for (var line : lines) {
-            requireRoom(WORD_BYTES * line.chars().filter(next -> next == ' ').count(), roomBytes);
+            long wordBytes =
+                    WORD_BYTES * line.chars().filter(next -> next == ' ').count();
+            requireRoom(wordBytes, roomBytes);
             if (line.chars().anyMatch(next -> next > 0xff)) {
                 throw CommandException.error("A user has a character that is no byte");
             }
@@ -344,8 +347,8 @@ public final class Users {
                 throw CommandException.error("A user has no name of its own");
             }
             roomBytes -= AclUser.ownBytes(words.getFirst());
-            roomBytes -= accountOf(words, Account.NEW_WITH_ALL_CHANNELS, table, roomBytes)
-                    .bytes();
+            var account = accountOf(words, Account.NEW_WITH_ALL_CHANNELS, table, roomBytes);
+            roomBytes -= Math.max(wordBytes, account.bytes());
         }
     }
 

@@ -3,10 +3,12 @@ package io.redpoll.node.security;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Sessions;
+import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterUsers;
@@ -15,6 +17,7 @@ import io.redpoll.proto.rpc.ProposalReply;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -177,5 +180,24 @@ class UserChangesTest {
         var changes = new Member("first").changes;
         assertTrue(changes.canLoad(next.build(), TABLE));
         assertFalse(changes.canLoad(next.addUsers(line).build(), TABLE));
+    }
+
+    @Test
+    void wordsOfAllUsersFromAPeerShareOneLimit() throws IOException {
+        // Two thirds of the limit. Empty words count like others, and are parsed faster.
+        var words = " ".repeat((int) (HeapBudget.USERS.bytesMax() / 32));
+        var next = ClusterUsers.newBuilder().setVersion(1).addUsers("first" + words);
+        var changes = new Member("first").changes;
+        assertTrue(changes.canLoad(next.build(), TABLE));
+        assertFalse(changes.canLoad(next.addUsers("second" + words).build(), TABLE));
+    }
+
+    @Test
+    void longRuleIsNotScannedAgainForEachLaterRule() throws IOException {
+        var line = "user +get|" + "x".repeat(1 << 20) + " +set".repeat(50_000);
+        var next = ClusterUsers.newBuilder().setVersion(1).addUsers(line).build();
+        var changes = new Member("first").changes;
+        var table = CommandTable.of(new StringCommands(() -> 1 << 20));
+        assertTimeoutPreemptively(Duration.ofSeconds(20), () -> assertTrue(changes.canLoad(next, table)));
     }
 }
