@@ -10,6 +10,7 @@ import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.peer.PeerConnection;
 import io.redpoll.proto.peer.Right;
 import io.redpoll.proto.rpc.AgreeReply;
@@ -168,6 +169,11 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void lead(LeadRequest request, StreamObserver<LeadReply> reply) {
+        var withoutMap = request.toBuilder().clearMap().build();
+        if (ParsedSize.of(withoutMap) > ParsedSize.RETAINED_BYTES_MAX) {
+            answer(reply, LeadReply.newBuilder().setReason("the request is too large")::build);
+            return;
+        }
         if (request.hasMap()) {
             maps.accept(request.getMap());
         }

@@ -270,6 +270,18 @@ class ControlLinkTest {
     }
 
     @Test
+    void requestToLeadWithTooManyNodesIsRefused() throws IOException {
+        try (var node = startNode();
+                var peer = new TestPeer(node.port())) {
+            var request = LeadRequest.newBuilder().addAllNodes(Collections.nCopies(50_000, "node"));
+
+            assertEquals(
+                    "the request is too large",
+                    peer.shard().lead(request.build()).getReason());
+        }
+    }
+
+    @Test
     void invalidAddressesAreRefused() throws IOException {
         try (var node = startNode();
                 var peer = new TestPeer(node.port())) {
@@ -281,7 +293,8 @@ class ControlLinkTest {
             var second = assertThrows(StatusRuntimeException.class, () -> joining.join(withHighPort.build()));
 
             assertEquals("the request has an invalid address", first.getStatus().getDescription());
-            assertEquals("the request has an invalid address", second.getStatus().getDescription());
+            assertEquals(
+                    "the request has an invalid address", second.getStatus().getDescription());
         }
     }
 }

@@ -132,7 +132,8 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             return;
         }
         boolean isRetained = WITH_RETAINED_REQUESTS.contains(method.getFullMethodName());
-        if (requestBytes + bytes > HeapBudget.PEERS.bytesMax() || (isRetained && bytes > SMALL_REQUEST_BYTES_MAX)) {
+        if (requestBytes + bytes > HeapBudget.PEERS.bytesMax()
+                || (isRetained && bytes > ParsedSize.RETAINED_BYTES_MAX)) {
             throw new IOException("it is too large for the heap");
         }
         for (int waitedMs = 0; !usage.tryChargeMessage(bytes); waitedMs += RETRY_MS) {

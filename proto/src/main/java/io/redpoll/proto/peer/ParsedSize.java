@@ -9,6 +9,9 @@ import java.io.IOException;
 
 /// Estimates the heap that parsing a protobuf message takes. Two bytes on the wire can become an object of 100 bytes.
 public final class ParsedSize {
+    /// The limit for the parts of a request that a node keeps after the call, without a charge.
+    public static final int RETAINED_BYTES_MAX = 256 << 10;
+
     private static final int OBJECT_BYTES = 48;
     private static final int UNKNOWN_FIELD_BYTES = 512;
 
