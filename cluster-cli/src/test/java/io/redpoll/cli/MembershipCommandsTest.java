@@ -10,6 +10,7 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -137,6 +138,7 @@ class MembershipCommandsTest {
 
     /// A machine that is switched off neither accepts nor refuses a connection.
     @Test
+    @Rotates
     void replaceWaitsOnlySecondsForAMachineThatIsOff() throws IOException {
         cluster.create();
         cluster.joinAndFill(2);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.journal.Disk;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ class FileModesTest {
     }
 
     @Test
+    @Rotates
     void filesWithDataOrSecretsAreClosedToOtherUsers() throws IOException {
         try (var node = start("--appendonly", "yes", "--audit-log", "audit.json");
                 var client = new RespClient(node.port())) {

@@ -12,6 +12,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -159,6 +160,7 @@ class HealthTest {
 
     @Test
     @Needs(PROCESS)
+    @Rotates
     void aNodeThatEndsIsNotReadyAndStaysTheMaster() throws Exception {
         Files.createDirectories(directory.resolve("replica"));
         try (var master = new NodeProcess(directory, "--metrics-port", "" + port, "--shutdown-timeout", "600");
@@ -178,6 +180,7 @@ class HealthTest {
     }
 
     @Test
+    @Rotates
     void aLoopThatIsBusyForAMomentIsAlive() throws Exception {
         try (var node = TestServers.start(
                         "--metrics-port", "" + port, "--io-threads", "1", "--enable-debug-command", "yes");

@@ -11,6 +11,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -58,6 +59,7 @@ class MainTest {
     }
 
     @Test
+    @Rotates
     void aDaemonServesWhenTheCommandReturns() throws IOException, InterruptedException {
         int port = Ports.take();
         var ended = run("", "--port", "" + port, "--daemonize", "yes", "--pidfile", "n.pid", "--logfile", "n.log");
@@ -77,6 +79,7 @@ class MainTest {
     }
 
     @Test
+    @Rotates
     void aDaemonThatCannotStartSaysWhy() throws IOException, InterruptedException {
         Files.writeString(directory.resolve("appendonly.aof"), "*2\r\n$3\r\nFOO\r\n$1\r\nx\r\n");
         var ended = run("appendonly yes\n", "--port", "" + Ports.take(), "--daemonize", "yes", "-");
@@ -104,6 +107,7 @@ class MainTest {
 
     @ParameterizedTest
     @CsvSource({"no one, role:master, master, master", "localhost 1, master_host:localhost, localhost, replica"})
+    @Rotates
     void nodeReportsItsRoleWhileTheDataLoads(String master, String inInfo, String inRole, String inHello)
             throws IOException {
         int port = Ports.take();
@@ -153,6 +157,7 @@ class MainTest {
     }
 
     @Test
+    @Rotates
     void shutdownDoesNotWaitForACommandThatCannotBeStopped() throws IOException {
         try (var node = new NodeProcess(directory, "--appendonly", "yes", "--save", "");
                 var slow = new RespClient(node.port);
@@ -174,6 +179,7 @@ class MainTest {
     }
 
     @Test
+    @Rotates
     void shutdownNosaveEndsAShutdownThatWaitsForAScript() throws IOException {
         try (var node = new NodeProcess(directory, "--save", "100 1", "--busy-reply-threshold", "10");
                 var slow = new RespClient(node.port);
@@ -192,6 +198,7 @@ class MainTest {
     }
 
     @Test
+    @Rotates
     void shutdownNosaveEndsAFirstRewriteThatWaitsForAScript() throws IOException {
         try (var node = new NodeProcess(directory, "--busy-reply-threshold", "10");
                 var slow = new RespClient(node.port);

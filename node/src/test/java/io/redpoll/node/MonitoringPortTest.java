@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -157,6 +158,7 @@ class MonitoringPortTest {
     }
 
     @Test
+    @Rotates
     void metricsCanBeEncrypted(@TempDir Path directory) throws Exception {
         var authority = new TestAuthority(directory, "authority");
         var server = authority.issue("server");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -41,6 +42,7 @@ class SharedDirectoryTest {
     /// If the second process got a directory of its own, the first node would have another identity after its next
     /// restart.
     @Test
+    @Rotates
     void aNodeCannotBeStartedTwice() throws IOException {
         try (var node = start()) {
             var again = assertThrows(UncheckedIOException.class, () -> start("--port", Integer.toString(node.port())));

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
@@ -20,6 +21,8 @@ import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -125,6 +128,7 @@ class ControlPlaneTest {
     }
 
     @Test
+    @Needs(TIME)
     void nodeGetsTheWholeMapOnceAndThenChangesAndHeartbeats() throws Exception {
         var stranger = Announcement.newBuilder().setNode(FakeNode.entry(9, 1));
         var updates = watch(stranger);
@@ -214,6 +218,7 @@ class ControlPlaneTest {
     }
 
     @Test
+    @Needs(TIME)
     void everythingRestartsWithTheSameMap() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leaders", () -> nodes.get(0).leads() && nodes.get(1).leads());
@@ -291,6 +296,7 @@ class ControlPlaneTest {
 
     /// A request can be sent to any sentinel, whichever leads the group.
     @Test
+    @Rotates
     void handOverFindsTheLeaderOfTheGroup() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leader", nodes.get(0)::leads);

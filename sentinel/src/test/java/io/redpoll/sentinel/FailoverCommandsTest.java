@@ -3,13 +3,16 @@ package io.redpoll.sentinel;
 import static io.redpoll.sentinel.Deployment.ask;
 import static io.redpoll.sentinel.Deployment.await;
 import static io.redpoll.sentinel.Deployment.monitoring;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -53,6 +56,7 @@ class FailoverCommandsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Rotates
     void nodeThatHasCopiedAnotherMasterGetsItsOwnDataAgain(boolean isMaster) throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
@@ -72,6 +76,7 @@ class FailoverCommandsTest {
     }
 
     @Test
+    @Needs(TIME)
     void replicaThatWasBrieflyAMasterFollowsAgain() throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
@@ -85,6 +90,7 @@ class FailoverCommandsTest {
     }
 
     @Test
+    @Rotates
     void replicasFindTheNewMasterIfTheSentinelForgetsThem() throws Exception {
         int master = all.node("");
         for (int i = 0; i < 3; i++) {
@@ -100,6 +106,7 @@ class FailoverCommandsTest {
     }
 
     @Test
+    @Needs(TIME)
     void replicaGetsAllDataOfAnotherMasterThatTheSameSentinelHasAppointed() throws Exception {
         int first = all.replicaOf(1, "");
         int second = all.replicaOf(1, "");
@@ -143,6 +150,7 @@ class FailoverCommandsTest {
 
     /// The last sentinel of three cannot commit anything, like one that misses the Raft log.
     @Test
+    @Needs(TIME)
     void sentinelWithoutItsGroupNamesTheMasterThatTheNodesReport() throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
@@ -162,6 +170,7 @@ class FailoverCommandsTest {
 
     /// A Raft leader notices only after a timeout that it is alone. Its election would stop a master for good.
     @Test
+    @Rotates
     void raftLeaderWithoutItsGroupBeginsNoElection() throws Exception {
         int master = all.node("");
         all.replicaOf(master, "");

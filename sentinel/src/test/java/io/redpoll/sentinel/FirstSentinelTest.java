@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class FirstSentinelTest {
     @Test
+    @Rotates
     void onlySentinelIsReplacedAfterARestartOfItsNode(@TempDir Path directory) throws Exception {
         try (var all = new Deployment(directory)) {
             int owner = all.node(" --cluster-enabled yes");

@@ -3,11 +3,14 @@ package io.redpoll.sentinel;
 import static io.redpoll.sentinel.Deployment.ask;
 import static io.redpoll.sentinel.Deployment.await;
 import static io.redpoll.sentinel.Deployment.monitoring;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +36,7 @@ class GroupFormationTest {
     }
 
     @Test
+    @Needs(TIME)
     void threeSentinelsWithQuorumThreeAndNoPasswordFailOver() throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
@@ -61,6 +65,7 @@ class GroupFormationTest {
     }
 
     @Test
+    @Rotates
     void fiveSentinelsWithQuorumOneMergeAndShrinkToOne() throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
@@ -83,6 +88,7 @@ class GroupFormationTest {
     }
 
     @Test
+    @Rotates
     void commandsSentToEachSentinelInTurnEndInOneGroup() throws Exception {
         int master = all.node(" --requirepass secret");
         all.replicaOf(master, " --requirepass secret --masterauth secret");
@@ -113,6 +119,7 @@ class GroupFormationTest {
     }
 
     @Test
+    @Needs(TIME)
     void knownSentinelIsJoinedWhileTheMasterIsDownAndBothKeepTheirMasters() throws Exception {
         var common = monitoring(Ports.take(), 2);
         int first = Ports.take();
@@ -126,6 +133,7 @@ class GroupFormationTest {
     }
 
     @Test
+    @Rotates
     void forgedHelloMessagesDoNotKeepAGroupFromForming() throws Exception {
         int master = all.node("");
         all.sentinels(1, monitoring(master, 2));

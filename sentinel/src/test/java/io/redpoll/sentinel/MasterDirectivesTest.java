@@ -3,8 +3,10 @@ package io.redpoll.sentinel;
 import static io.redpoll.sentinel.Deployment.ask;
 import static io.redpoll.sentinel.Deployment.await;
 import static io.redpoll.sentinel.Deployment.monitoring;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.testing.Needs;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,6 +19,7 @@ class MasterDirectivesTest {
     Path directory;
 
     @Test
+    @Needs(TIME)
     void knownReplicaReplacesMasterThatIsDownAtTheStart() throws Exception {
         try (var all = new Deployment(directory)) {
             int master = all.node("");

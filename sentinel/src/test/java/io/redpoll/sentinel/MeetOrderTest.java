@@ -15,6 +15,7 @@ import io.redpoll.proto.rpc.GetMapRequest;
 import io.redpoll.proto.rpc.JoiningGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -75,6 +76,7 @@ class MeetOrderTest {
     }
 
     @Test
+    @Rotates
     void smallerClusterJoinsWithItsSlotsUnlessItHasKeys(@TempDir Path directory) throws Exception {
         try (var all = new Deployment(directory)) {
             int small = all.node(OPTIONS);

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,7 +13,9 @@ import io.redpoll.proto.rpc.Monitor;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.Unmonitor;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -132,6 +135,7 @@ class MonitoredMasterTest {
     }
 
     @Test
+    @Needs(TIME)
     void masterThatBecomesAClusterNodeGetsNoLeaseTermsAndNoHandOver() throws Exception {
         monitorMasterWithReplica();
         Await.until("the master needs a lease", () -> master.terms.getSuccessorsCount() == 1);
@@ -222,6 +226,7 @@ class MonitoredMasterTest {
     }
 
     @Test
+    @Needs(TIME)
     void replicaWithoutALinkDoesNotKeepAFormerMasterLeading() throws Exception {
         var unlinked = sentinels.node(3, replicaPort + 1);
         unlinked.configure(0, true);
@@ -240,6 +245,7 @@ class MonitoredMasterTest {
     }
 
     @Test
+    @Rotates
     void impossibleEpochOfAReplicaIsIgnored() throws Exception {
         var forged = sentinels.node(3, replicaPort + 1);
         monitorMasterWithReplica();
@@ -257,6 +263,7 @@ class MonitoredMasterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Needs(TIME)
     void restartedMasterIsNotElectedWithoutTheReplicasThatItHasRefused(boolean isReplicaMonitored) throws Exception {
         master.write(100);
         replica.followAlone(master);
@@ -299,6 +306,7 @@ class MonitoredMasterTest {
     /// The sentinels start an election to make the self-promoted node a replica again. It fails because the
     /// master's reply is lost, and now neither node is the master. The old master must win the next election.
     @Test
+    @Needs(TIME)
     void replicaThatMadeItselfTheMasterDoesNotWinTheNextElectionEither() throws Exception {
         monitorMasterWithReplica();
         master.write(100);

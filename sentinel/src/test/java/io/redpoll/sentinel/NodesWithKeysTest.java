@@ -2,10 +2,12 @@ package io.redpoll.sentinel;
 
 import static io.redpoll.sentinel.Deployment.ask;
 import static io.redpoll.sentinel.Deployment.await;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +45,7 @@ class NodesWithKeysTest {
     }
 
     @Test
+    @Needs(TIME)
     void forgottenReplicaReturnsToItsMaster() throws IOException {
         assertEquals("+OK", ask(other, "CLUSTER REPLICATE " + id(owner)));
         await(other, "DBSIZE", ":1");
@@ -56,6 +59,7 @@ class NodesWithKeysTest {
     }
 
     @Test
+    @Needs(TIME)
     void forgottenMasterKeepsItsKeyAndIsElectedAfterARestart() throws Exception {
         assertEquals("+OK", ask(other, "CLUSTER SETSLOT " + SLOT + " IMPORTING " + id(owner)));
         assertEquals("+OK", ask(owner, "CLUSTER SETSLOT " + SLOT + " MIGRATING " + id(other)));

@@ -13,17 +13,17 @@ import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Three sentinels watch a master and two replicas in strict mode.
-@Tag("slow")
+@Rotates
 class ReplicaRemovalTest {
     @TempDir
     Path directory;

@@ -9,6 +9,7 @@ import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -127,6 +128,7 @@ class SentinelClientsTest {
     }
 
     @Test
+    @Rotates
     void replicasDecideWhetherTheyAreShownAndWhetherTheyCanLead() throws Exception {
         replica.configure(0, true);
         Await.until(

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -10,7 +11,9 @@ import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +48,7 @@ class SentinelGroupTest {
     /// S1 and S2 have committed a change that S3 does not know. S1 loses its disk and S2 is down: now S1 and S3
     /// must not commit another change together.
     @Test
+    @Rotates
     void sentinelThatLostItsDiskDoesNotVoteBeforeTheGroupTakesItIn() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leaders", () -> nodes.get(0).leads() && nodes.get(1).leads());
@@ -73,6 +77,7 @@ class SentinelGroupTest {
     }
 
     @Test
+    @Needs(TIME)
     void sentinelWithADamagedLogSetsItAsideAndJoinsAgain() throws Exception {
         sentinels.configure("*");
         var formerId = sentinels.get(0).group().selfAsPeer().id();
@@ -104,6 +109,7 @@ class SentinelGroupTest {
     }
 
     @Test
+    @Needs(TIME)
     void sentinelIsReplacedAtAnotherAddress() throws Exception {
         sentinels.createCluster();
         sentinels.stop(0);
@@ -132,6 +138,7 @@ class SentinelGroupTest {
     }
 
     @Test
+    @Needs(TIME)
     void sentinelsGoOnAfterAllHaveGotOtherAddresses() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leader", nodes.get(0)::leads);
@@ -154,6 +161,7 @@ class SentinelGroupTest {
 
     /// At first, each sentinel reaches a different member than it expects at each address.
     @Test
+    @Needs(TIME)
     void sentinelsGoOnAfterTheyHaveExchangedTheirAddresses() throws Exception {
         sentinels.stopAll();
         var moved = List.of(sentinels.members.get(1), sentinels.members.get(2), sentinels.members.get(0));

@@ -8,6 +8,7 @@ import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -39,6 +40,7 @@ class SentinelHealthTest {
     private final int[] metricsPorts = {Ports.take(), Ports.take(), Ports.take()};
 
     @Test
+    @Rotates
     void aSentinelIsReadyWhileItsGroupHasALeader() throws Exception {
         var starting = new ArrayList<CompletableFuture<Sentinel>>();
         try {

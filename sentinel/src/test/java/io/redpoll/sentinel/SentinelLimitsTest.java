@@ -16,6 +16,7 @@ import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -74,6 +75,7 @@ class SentinelLimitsTest {
 
     /// The client's timeout ends the test if the work is the product of the arguments and the size of all users.
     @Test
+    @Rotates
     void manyArgumentsDoNotRepeatTheWorkForAllUsers() throws IOException {
         var names = new StringBuilder();
         for (int i = 0; i < 1_900; i++) {
@@ -106,6 +108,7 @@ class SentinelLimitsTest {
     }
 
     @Test
+    @Rotates
     void renamedCommandsAreLimited() throws IOException {
         var reply = "+OK";
         for (int i = 0; reply.equals("+OK") && i <= HeapBudget.SCRIPTS.bytesMax() / 3_000_000 + 1; i++) {

@@ -2,12 +2,15 @@ package io.redpoll.sentinel;
 
 import static io.redpoll.sentinel.Deployment.ask;
 import static io.redpoll.sentinel.Deployment.monitoring;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +35,7 @@ class SentinelReplacementTest {
     }
 
     @Test
+    @Rotates
     void sentinelThatReturnsTakesItsOldPlace() throws Exception {
         var options = monitoring(all.node(""), 2);
         all.sentinels(2, options);
@@ -71,6 +75,7 @@ class SentinelReplacementTest {
 
     /// The replica is down by then, so only the survivor knows that it is a voter.
     @Test
+    @Rotates
     void survivorBringsSettingsAndVotersToTheSentinelsThatReplaceAMajority() throws Exception {
         var strict = " --replication-mode strict --appendonly yes";
         int master = all.node(strict);
@@ -103,6 +108,7 @@ class SentinelReplacementTest {
 
     /// The test plays the Redis Sentinels that have not been replaced yet.
     @Test
+    @Needs(TIME)
     void sentinelAmongRedisSentinelsFollowsTheirFailover() throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,8 +11,10 @@ import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.GrpcMethods;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -89,6 +92,7 @@ class SentinelServerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Rotates
     void grpcIsOnlyForUsersThatMayFailOver(boolean hasSecret) throws Exception {
         start("""
                 requirepass admin
@@ -159,6 +163,7 @@ class SentinelServerTest {
     }
 
     @Test
+    @Rotates
     void protectedModeRefusesOtherMachinesIfItIsSet() throws Exception {
         var outward = NetworkInterface.networkInterfaces()
                 .flatMap(NetworkInterface::inetAddresses)
@@ -249,6 +254,7 @@ class SentinelServerTest {
     }
 
     @Test
+    @Needs(TIME)
     void restartWithAnOutdatedFileAppliesOnlyEdits() throws Exception {
         start("""
                 sentinel monitor mymaster 127.0.0.1 %d 1

@@ -4,6 +4,7 @@ import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,6 +60,7 @@ class SentinelTlsTest {
     }
 
     @Test
+    @Rotates
     void aRenewedCertificateIsUsed() throws IOException {
         var client = authority.client(authority.issue("client"));
         var first = certificate(client);

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +13,7 @@ import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -60,6 +62,7 @@ class SilentMasterTest {
     }
 
     @Test
+    @Needs(TIME)
     void successorLeadsOnlyAfterTheLeasesOfTheMasterHaveExpired() {
         var promisedAtNs = new AtomicLong();
         replica.beforePromise(() -> promisedAtNs.compareAndSet(0, System.nanoTime()));
@@ -86,6 +89,7 @@ class SilentMasterTest {
     }
 
     @Test
+    @Needs(TIME)
     void nobodyPromisesUnlessTheElectionCanSucceed() throws Exception {
         long epoch = master.epoch();
         awaitSeen(replica, StatusReply::getCaughtUp);
@@ -156,6 +160,7 @@ class SilentMasterTest {
     }
 
     @Test
+    @Needs(TIME)
     void sentinelInOneOfTwoNodesReplacesOnlyACrashedMaster() throws Exception {
         var control = sentinels.any().control();
         for (var change : List.of(

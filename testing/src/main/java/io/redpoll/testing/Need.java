@@ -8,7 +8,8 @@ public enum Need {
     OTHER_PROGRAMS("programs such as Python, Node.js, Helm or OpenSSL"),
     BROWSER("Chromium"),
     DOCKER("a Docker engine"),
-    ROOT("root on Linux");
+    ROOT("root on Linux"),
+    TIME("more time than this tier has");
 
     private final String description;
 

@@ -1,10 +1,12 @@
 package io.redpoll.testing;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -16,7 +18,7 @@ import org.junit.platform.launcher.PostDiscoveryFilter;
 /// JUnit loads this filter in every JVM that runs tests.
 public final class Rotation implements PostDiscoveryFilter {
     /// CI runs one of this many tests that are marked with [Rotates].
-    private static final int PERIOD = 4;
+    private static final int PERIOD = 8;
 
     /// All cases in the full run; otherwise at most `count` of them. `-Dcases=REGEX` selects the cases whose names
     /// contain a match instead.
@@ -48,12 +50,19 @@ public final class Rotation implements PostDiscoveryFilter {
                 || !(test.getSource().orElse(null) instanceof MethodSource source)) {
             return FilterResult.included("no rotation");
         }
-        if (source.getJavaClass().isAnnotationPresent(Rotates.class)) {
-            return choose(source.getClassName());
+        var type = source.getJavaClass();
+        boolean allRotate = type.isAnnotationPresent(Rotates.class);
+        if (allRotate && hasSharedSetUp(type)) {
+            return choose(type.getName());
         }
-        return source.getJavaMethod().isAnnotationPresent(Rotates.class)
-                ? choose(source.getClassName() + "#" + source.getMethodName())
+        return allRotate || source.getJavaMethod().isAnnotationPresent(Rotates.class)
+                ? choose(type.getName() + "#" + source.getMethodName())
                 : FilterResult.included("runs for every commit");
+    }
+
+    /// Such a class rotates as a whole, because its set-up can take longer than its tests.
+    private static boolean hasSharedSetUp(Class<?> type) {
+        return Arrays.stream(type.getDeclaredMethods()).anyMatch(method -> method.isAnnotationPresent(BeforeAll.class));
     }
 
     private static FilterResult choose(String name) {

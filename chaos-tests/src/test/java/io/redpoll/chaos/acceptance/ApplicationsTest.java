@@ -10,6 +10,7 @@ import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +47,7 @@ class ApplicationsTest {
     }
 
     @Test
+    @Rotates
     void tasksOfCelery(LocalServers servers) throws Exception {
         python("tasks.py", servers.startNode());
     }

@@ -101,6 +101,7 @@ class BackupTest {
 
     /// The cancelled move leaves the old value in the other shard.
     @Test
+    @Rotates
     void valuesOfASlotsOwnerAreRestored(LocalServers servers) throws Exception {
         var cluster = cluster(servers, 2);
         create(cluster);
@@ -125,6 +126,7 @@ class BackupTest {
     }
 
     @Test
+    @Rotates
     void aDamagedBackupChangesNothing(LocalServers servers) throws Exception {
         var source = cluster(servers, 1);
         create(source);

@@ -12,6 +12,7 @@ import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -67,6 +68,7 @@ class BadInputTest {
     }
 
     @Test
+    @Rotates
     void aPortInUseIsRefused(LocalServers servers) throws IOException {
         var node = servers.startNode();
         var output = refusal(

@@ -10,6 +10,7 @@ import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -44,6 +45,7 @@ class ClusterUsersTest {
 
     @Test
     @Needs(CLUSTER)
+    @Rotates
     void withoutSentinelsUsersStayAsTheyAre(ClusterUnderTest cluster) throws Exception {
         var node = cluster.masters().getFirst();
         var replica = cluster.replicasOf(node).getFirst();

@@ -151,6 +151,7 @@ class ConsoleTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"HSET", "SADD", "ZADD"})
+    @Rotates
     void aKeyAndItsElementAreFoundByTheirNames(String command, ClusterUnderTest cluster) throws IOException {
         var key = "catalog:" + command;
         set(cluster, key + ":copy", "other");
@@ -210,6 +211,7 @@ class ConsoleTest {
     }
 
     @Test
+    @Rotates
     void usersHaveTheirOwnRights(ClusterUnderTest cluster) throws IOException {
         var rules = "ACL SETUSER reader on >secret ~* +@read +ping +info +cluster|slots +cluster|nodes";
         assertEquals("OK", Wire.ask(cluster.masters().getFirst(), rules.split(" ", -1)));

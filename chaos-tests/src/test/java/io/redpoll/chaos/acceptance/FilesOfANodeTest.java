@@ -12,6 +12,7 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +41,7 @@ class FilesOfANodeTest {
     }
 
     @Test
+    @Rotates
     void whatWasThereBeforeAMistakeIsBack(LocalServers servers) throws Exception {
         var node = servers.startNode(TIMED);
         long good;

@@ -13,6 +13,7 @@ import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RedisServer;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,6 +112,7 @@ class ImportTest {
 
     /// The writer extends the expiry of keys before they are copied, and renames lists to other slots.
     @Test
+    @Rotates
     void followsAWriterIntoACluster(LocalServers servers) throws Exception {
         var target = servers.startNode("--cluster-enabled", "yes", "--save", "");
         assertEquals("OK", Wire.ask(target, "CLUSTER", "ADDSLOTSRANGE", "0", "16383"));

@@ -13,6 +13,7 @@ import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.net.Inet4Address;
@@ -85,6 +86,7 @@ class ListeningPortsTest {
     /// The tool has no certificate, and reaches the sentinel at both ports, although the node announces only one for
     /// it.
     @Test
+    @Rotates
     void nodeWithASentinelAnswersNoStranger(LocalServers servers) throws Exception {
         var authority = new TestAuthority(servers.directory(), "authority");
         var own = authority.issue("node");

@@ -16,6 +16,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -71,6 +72,7 @@ class MonitoringTest {
             "redis_uptime_in_seconds");
 
     @Test
+    @Rotates
     void everyMetricOfTheDashboardAndOfTheAlertsExists(LocalServers servers) throws Exception {
         var used = new TreeSet<>(DASHBOARD_763);
         for (var file : List.of("dashboard.json", "alerts.yaml")) {

@@ -100,6 +100,7 @@ class PlainNodesTest {
     }
 
     @Test
+    @Rotates
     void clusterSurvivesItsFirstNodeAsSoonAsClusterCliHasCreatedIt(LocalServers servers) throws Exception {
         var nodes = startNodes(servers, 3);
         var create = new ArrayList<>(List.of("create", "--replicas", "2", "--yes"));
@@ -110,6 +111,7 @@ class PlainNodesTest {
     }
 
     @Test
+    @Rotates
     void nodeServesAloneAndIsReplacedAsSoonAsTwoMoreHaveJoinedByHand(LocalServers servers) throws Exception {
         var nodes = startNodes(servers, 3);
         var node = nodes.getFirst();

@@ -12,6 +12,7 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// A master gives slots away, and the next step comes before it has deleted its old copies of their keys.
 @ExtendWith(ServersOfATest.class)
 @Needs({CLUSTER, REAL_SERVER})
+@Rotates
 class ReturningSlotsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

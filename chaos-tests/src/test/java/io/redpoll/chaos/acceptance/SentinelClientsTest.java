@@ -150,6 +150,7 @@ class SentinelClientsTest {
 
     /// The master hands over by itself, long before any sentinel could consider it down.
     @Test
+    @Rotates
     void aTerminatedMasterHandsOverBeforeItEnds(LocalServers servers) throws Exception {
         var master = start(servers, 60_000);
         try (var wire = new Wire(master)) {
@@ -199,6 +200,7 @@ class SentinelClientsTest {
     /// The sentinels must accept the new master. Otherwise they would try to preserve the data of the old master, which
     /// no replica follows, and could not elect any node.
     @Test
+    @Rotates
     void strictNodesHaveAMasterAfterAnOperatorHasReplacedIt(LocalServers servers) throws Exception {
         var master = start(servers, 1000, "--replication-mode", "strict");
         Await.until("both replicas have a write", PATIENCE, () -> isReplicated(master, "1"));

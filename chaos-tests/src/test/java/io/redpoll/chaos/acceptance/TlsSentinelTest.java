@@ -9,6 +9,7 @@ import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /// A master, a replica and a sentinel that only have TLS ports, and require certificates of each other.
 @ExtendWith(ServersOfATest.class)
 @Needs(CLUSTER)
+@Rotates
 class TlsSentinelTest {
     @Test
     void aMasterThatOnlyServesTlsIsReplaced(LocalServers servers) throws Exception {

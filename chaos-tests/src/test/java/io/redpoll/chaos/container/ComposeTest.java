@@ -68,6 +68,7 @@ class ComposeTest {
     }
 
     @Test
+    @Rotates
     void aNodeKeepsItsDataWhenItIsStopped() throws Exception {
         use("single.yaml");
         up();

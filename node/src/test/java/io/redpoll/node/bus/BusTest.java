@@ -1,5 +1,6 @@
 package io.redpoll.node.bus;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,8 +15,10 @@ import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -216,6 +219,7 @@ class BusTest {
     }
 
     @Test
+    @Needs(TIME)
     void messagesThatWaitForABusyEventLoopAreCharged() throws Exception {
         int count = 500;
         var subscriber = listener(OTHER, "SUBSCRIBE news", "[$subscribe, $news, :1]");
@@ -242,6 +246,7 @@ class BusTest {
     }
 
     @Test
+    @Rotates
     void deliveredMessagesAreNotKeptInTheHeap() throws Exception {
         int count = 2_000;
         var subscriber = listener(OTHER, "SUBSCRIBE \"\"", "[$subscribe, $, :1]");

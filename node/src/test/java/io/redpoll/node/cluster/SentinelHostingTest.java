@@ -14,6 +14,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,7 @@ class SentinelHostingTest {
     /// New sentinels can adopt the cluster map before they have added themselves to it. Nodes that started sentinels
     /// then would form a second Raft group. This module has no sentinel, so an attempt to start one logs a warning.
     @Test
+    @Rotates
     void aMapWithoutSentinelsStartsNoSentinel(@TempDir Path directory) throws IOException {
         int sentinel = Ports.take(1);
         try (var control = new FakeControl(sentinel);

@@ -57,6 +57,7 @@ class LoopTimeTest {
             List.of("string:large", "list:large", "hash:large", "set:large", "zset:large", "stream:large");
 
     @Test
+    @Rotates
     void everyLongCommandLeavesTheEventLoop() throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS)) {
@@ -153,6 +154,7 @@ class LoopTimeTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"PUBLISH @ set", "MULTI\r\nPUBLISH @ set\r\nEXEC", "SET @ 1", "MULTI\r\nSET @ 1\r\nEXEC"})
+    @Rotates
     void matchingOfManyPatternsLeavesTheEventLoop(String requests) throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS);
@@ -176,6 +178,7 @@ class LoopTimeTest {
     }
 
     @Test
+    @Rotates
     void execOfVeryManyCommandsLeavesTheEventLoop() throws IOException {
         int count = 1_000_000;
         var before = loops();
@@ -223,6 +226,7 @@ class LoopTimeTest {
     }
 
     @Test
+    @Rotates
     void permissionCheckOfManyKeysLeavesTheEventLoop() throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS);

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.management.ThreadMXBean;
@@ -23,17 +24,17 @@ import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespCommands;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// After a warm-up, GET and SET allocate nothing on the heap. The test measures the whole processing of a request
 /// except for the socket.
-@Tag("slow")
+@Needs(TIME)
 class AllocationTest {
     private static final int BATCH = 64;
     private static final int WARM_ROUNDS = 2_000;

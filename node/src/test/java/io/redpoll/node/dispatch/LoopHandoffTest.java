@@ -7,6 +7,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -140,6 +141,7 @@ class LoopHandoffTest {
 
     /// The estimate looks for the list in database 0.
     @Test
+    @Rotates
     void transactionThatIsSlowerThanEstimatedDoesNotKeepTheEventLoop() throws IOException {
         for (var command : List.of("SELECT 1", "RPUSH l" + " 1".repeat(10_000), "SELECT 0", "MULTI", "SELECT 1")) {
             slow.ask(command);

@@ -2,6 +2,7 @@ package io.redpoll.node.dispatch;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -43,7 +44,9 @@ import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Type;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespCommands;
+import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -398,6 +401,7 @@ class UnderestimatedWorkTest {
         "12000, XGROUP CREATE s g# 0 MKSTREAM, XSETID s 5-5",
         "1100, XADD s #-1 WIDE, XTRIM s MINID ~ 2000 LIMIT 1"
     })
+    @Rotates
     void workOnElementsThatAreNotReturnedMovesToAWorker(int count, String write, String command) {
         for (int i = 1; i <= count; i++) {
             apply(write.replace("#", Integer.toString(i)).replace(" WIDE", " a b".repeat(i == 1 ? 5_000 : 1)));
@@ -411,6 +415,7 @@ class UnderestimatedWorkTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"HGETALL h", "HKEYS h", "DUMP h"})
+    @Needs(TIME)
     void hashWithManyExpiredFieldsMovesToAWorker(String command) {
         var client = loop.client(dispatch);
         var fields = IntStream.range(0, 60_000).mapToObj(Integer::toString).collect(Collectors.joining(" "));

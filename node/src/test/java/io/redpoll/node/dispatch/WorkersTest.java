@@ -1,12 +1,15 @@
 package io.redpoll.node.dispatch;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
@@ -71,6 +74,7 @@ class WorkersTest {
     }
 
     @Test
+    @Rotates
     void whatTheyStoreIsStoredAndJournalled() throws IOException {
         assertEquals(":" + COUNT, peer.ask("SUNIONSTORE copy set set"));
         assertEquals(":" + COUNT, peer.ask("ZUNIONSTORE union 1 zset"));
@@ -122,6 +126,7 @@ class WorkersTest {
     }
 
     @Test
+    @Needs(TIME)
     void aClientThatLeavesMeanwhileLeavesNothingBehind() throws IOException {
         for (int i = 0; i < 20; i++) {
             try (var leaving = new RespClient(node.port())) {
@@ -191,6 +196,7 @@ class WorkersTest {
     /// While expired fields are still stored, HRANDFIELD must choose only from the unexpired fields.
     @Test
     @Timeout(60)
+    @Rotates
     void aHashMayHaveManyExpiredFields() throws IOException {
         peer.ask("DEBUG SET-ACTIVE-EXPIRE 0");
         var fields = IntStream.range(0, 10_000).mapToObj(Integer::toString).toList();

@@ -1,8 +1,10 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.dispatch.ModelNode;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,6 +15,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 
 /// GEOSEARCH finds the same members within a radius as the plain formula, for every encoding.
+@Needs(TIME)
 class GeoModelTest {
     @RepeatedTest(10)
     void searchesFindWhatIsNear(RepetitionInfo repetition) {

@@ -1,8 +1,10 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.dispatch.ModelNode;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -13,12 +15,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Hashes behave like a Java map with expiring fields, for every encoding.
-@Tag("slow")
+@Needs(TIME)
 class HashModelTest {
     private static final String LONG = "v".repeat(70);
 

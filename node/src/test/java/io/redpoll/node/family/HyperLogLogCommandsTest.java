@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.util.SplittableRandom;
@@ -265,6 +266,7 @@ class HyperLogLogCommandsTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     @Needs(REAL_SERVER)
+    @Rotates
     void bytesAreThoseOfRedis(long seed) throws IOException {
         var random = new SplittableRandom(Seed.of(seed));
         try (var ours = new RespClient(TestServers.nodePort());

@@ -2,6 +2,7 @@ package io.redpoll.node.family;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.RepetitionInfo;
 
 /// The count of a HyperLogLog is close to the size of a Java set with the same elements. It does not depend on whether
 /// the HyperLogLog is sparse or dense, or whether it was built by adding or by merging.
+@Rotates
 class HyperLogLogModelTest {
     @RepeatedTest(5)
     void commandsCountWhatASetCounts(RepetitionInfo repetition) {

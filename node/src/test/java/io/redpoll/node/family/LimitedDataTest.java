@@ -8,6 +8,7 @@ import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Short commands that copy or move much data keep a node in a small container below its memory limit.
 @Needs(PROCESS)
+@Rotates
 class LimitedDataTest {
     private static final int LIMIT_MIB = 256;
 

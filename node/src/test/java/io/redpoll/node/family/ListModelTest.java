@@ -1,5 +1,8 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.testing.Need.TIME;
+
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,6 +18,7 @@ class ListModelTest {
     private static final String LONG = "e".repeat(70);
 
     @RepeatedTest(12)
+    @Needs(TIME)
     void commandsDoWhatTheyDoToAList(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);

@@ -1,8 +1,10 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.dispatch.ModelNode;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,12 +13,11 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Sets behave like a Java set, for every encoding.
-@Tag("slow")
+@Needs(TIME)
 class SetModelTest {
     private static final String LONG = "m".repeat(70);
 

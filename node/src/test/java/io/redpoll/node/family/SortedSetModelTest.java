@@ -1,8 +1,11 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.dispatch.ModelNode;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,6 +26,7 @@ class SortedSetModelTest {
     private static final String LONG = "m".repeat(70);
 
     @RepeatedTest(12)
+    @Needs(TIME)
     void commandsDoWhatTheyDoToAnOrderedMap(RepetitionInfo repetition) {
         try (var model = new Model(new SplittableRandom(Seed.of(repetition.getCurrentRepetition())))) {
             model.run(400);
@@ -31,6 +35,7 @@ class SortedSetModelTest {
 
     @ParameterizedTest
     @CsvSource({"listpack, 5", "listpack, 128", "skiplist, 129", "skiplist, 3000"})
+    @Rotates
     void everyReadingCommandSeesEveryEncoding(String encoding, int members) {
         try (var model = new Model(new SplittableRandom(Seed.of(members)))) {
             var set = new HashMap<String, Double>();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -308,6 +309,7 @@ class StreamGroupCommandsTest {
     }
 
     @Test
+    @Rotates
     void aCallClaimsAHundredThousandEntriesAtMost() {
         transcriptOfOurs("""
                 > EVAL "for i = 1, 100002 do redis.call('XADD', KEYS[1], i, 'a', 1) end" 1 s

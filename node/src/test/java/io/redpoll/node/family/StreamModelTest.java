@@ -1,5 +1,8 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.testing.Need.TIME;
+
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +14,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 
 /// The model: a stream is a Java map from numbers to texts, and a group maps these numbers to consumers.
+@Needs(TIME)
 class StreamModelTest {
     @RepeatedTest(12)
     void commandsDoWhatTheyDoToAnOrderedMap(RepetitionInfo repetition) {

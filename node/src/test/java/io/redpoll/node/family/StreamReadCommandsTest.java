@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -296,6 +297,7 @@ class StreamReadCommandsTest {
     }
 
     @Test
+    @Rotates
     void otherClientsAreServedBetweenTheLongRepliesOfBlockedClients() throws IOException {
         var blocked = new ArrayList<RespClient>();
         try (var node = TestServers.start("--io-threads", "1", "--client-output-buffer-limit", "normal 1mb 0 0");

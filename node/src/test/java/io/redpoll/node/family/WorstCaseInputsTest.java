@@ -1,10 +1,13 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -36,6 +39,7 @@ class WorstCaseInputsTest {
     }
 
     @Test
+    @Rotates
     void differenceWithManySmallSets() throws IOException {
         eval("for i = 1, 1e5 do redis.call('SADD', 's', i) end for i = 6, 5e4 do redis.call('SADD', 'large', i) end");
         client.ask("SADD t 1 2 x");
@@ -51,6 +55,7 @@ class WorstCaseInputsTest {
     /// A scan begins with the lowest hashes. The few long elements have all other hashes to themselves.
     @ParameterizedTest
     @CsvSource({"SADD, SRANDMEMBER", "SADD, SPOP", "HSET, HRANDFIELD"})
+    @Rotates
     void distinctElementsOfASkewedTable(String add, String draw) throws IOException {
         var script = """
                 local function add(element) redis.call('%s', 's', element, element) end
@@ -65,6 +70,7 @@ class WorstCaseInputsTest {
     }
 
     @Test
+    @Needs(TIME)
     void largeHashStaysATableAfterItsLimitWasRaised() throws IOException {
         eval("for i = 1, 2e4 do redis.call('HSET', 'h', i, i) end");
         client.ask("CONFIG SET hash-max-listpack-entries 1000000");

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -59,6 +60,7 @@ class AofChangedByteTest {
     }
 
     @Test
+    @Rotates
     void everyChangedByteIsRefusedOrHarmless() throws IOException {
         var wrong = new ArrayList<String>();
         for (var name : disk.list(LOG)) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.management.ThreadMXBean;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -125,6 +126,7 @@ class AofDamageTest {
     }
 
     @Test
+    @Rotates
     void aFlippedBitAnywhereIsToldOrDoesNotMatter() throws IOException {
         var random = new SplittableRandom(1);
         long bytes = bytesInAll();
@@ -195,6 +197,7 @@ class AofDamageTest {
 
     /// Simulates an interrupted write to the last increment.
     @Test
+    @Rotates
     void everyCutOfTheLastRecordsLoadsWhatIsBeforeIt() throws IOException {
         var last = LOG.resolve("appendonly.aof.3.incr.aof");
         var content = disk.bytes(last);

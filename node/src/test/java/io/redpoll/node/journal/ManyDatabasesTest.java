@@ -9,6 +9,7 @@ import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,6 +24,7 @@ class ManyDatabasesTest {
 
     @Test
     @Needs(PROCESS)
+    @Rotates
     void memoryLimitBoundsTheDatabasesInUse() throws IOException {
         try (var node = NodeProcess.limitedTo(256, directory, "--databases", "65536");
                 var client = new RespClient(node.port)) {

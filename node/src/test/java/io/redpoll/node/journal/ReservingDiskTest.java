@@ -1,5 +1,6 @@
 package io.redpoll.node.journal;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +9,7 @@ import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalDirectives;
 import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -62,6 +64,7 @@ class ReservingDiskTest {
     }
 
     @Test
+    @Needs(TIME)
     void writesStayRefusedWhileThereIsNoInode() throws Exception {
         var withoutInodes = new ForwardingDisk(disk) {
             @Override

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.SplittableRandom;
@@ -36,6 +37,7 @@ class SlabTest {
     }
 
     @Test
+    @Rotates
     void blocksDoNotOverlap() throws Exception {
         var random = new SplittableRandom(Seed.get());
         Leaks.none(slab, () -> {
@@ -70,6 +72,7 @@ class SlabTest {
     }
 
     @Test
+    @Rotates
     void freedSpansServeOtherSizes() {
         var cache = slab.cache();
         long reserved = 0;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.io.IOException;
 import java.util.List;
@@ -85,6 +86,7 @@ class LargeValuesTest {
 
     @ParameterizedTest
     @EnumSource
+    @Rotates
     void valueIsCopiedOnceAndClientsChangeItMeanwhile(Value value) throws IOException {
         begin(value.element);
 
@@ -112,6 +114,7 @@ class LargeValuesTest {
 
     @ParameterizedTest
     @EnumSource
+    @Rotates
     void valueIsCopiedAgainAfterACommandThatTheTargetCannotRepeat(Value value) throws IOException {
         begin(value.element);
 

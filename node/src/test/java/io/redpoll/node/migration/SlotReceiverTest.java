@@ -21,6 +21,7 @@ import io.redpoll.proto.rpc.SlotData;
 import io.redpoll.proto.rpc.SlotReceiverGrpc;
 import io.redpoll.proto.rpc.SlotsReceived;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -62,6 +63,7 @@ class SlotReceiverTest {
             FLUSHDB,                  +OK, the database of the target was emptied meanwhile
             CLUSTER FLUSHSLOT 7629,   '-ERR Hash slot 7629 is moving to this node, try again later', ''
             """)
+    @Rotates
     void noKeysAreConfirmedThatAClientHasDeletedMeanwhile(String command, String reply, String refusal)
             throws Exception {
         try (var cluster = new TwoMasterCluster()) {
@@ -226,6 +228,7 @@ class SlotReceiverTest {
     }
 
     @Test
+    @Rotates
     void endlessLibraryIsRefused() throws Exception {
         try (var cluster = new TwoMasterCluster()) {
             var channel = channelToTarget(cluster);

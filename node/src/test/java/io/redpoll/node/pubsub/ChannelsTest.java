@@ -11,6 +11,7 @@ import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
+import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -144,6 +145,7 @@ class ChannelsTest {
     /// A client can choose patterns and a channel that need many comparisons for each message.
     @Test
     @Timeout(20)
+    @Rotates
     void slowPatternsDoNotDelayEveryMessage() {
         var listener = new Listener(2);
         channels.subscribe(listener.session, Kind.PATTERN, Name.of(Slice.of("a*")));

@@ -7,6 +7,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.stream.Collectors;
@@ -97,6 +98,7 @@ class ManyPatternsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Rotates
     void removalsPauseWhileEventsWaitAndNoneIsLost(boolean evicts) throws Exception {
         int count = 40;
         for (int i = 0; i < count; i++) {

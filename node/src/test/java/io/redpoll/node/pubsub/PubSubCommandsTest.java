@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -250,6 +251,7 @@ class PubSubCommandsTest {
     }
 
     @Test
+    @Rotates
     void whoDoesNotReadIsDisconnected() throws IOException {
         try (var node = TestServers.start();
                 var subscriber = new RespClient(node.port());

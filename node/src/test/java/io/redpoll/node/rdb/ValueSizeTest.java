@@ -6,10 +6,12 @@ import io.redpoll.node.TestServers;
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.lang.foreign.Arena;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Rotates
 class ValueSizeTest {
     /// The key and the root of the value.
     private static final int FIXED_BYTES = 8 << 10;

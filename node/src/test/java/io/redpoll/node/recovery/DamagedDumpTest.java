@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.management.ThreadMXBean;
 import io.redpoll.node.dispatch.ModelNode;
 import io.redpoll.node.rdb.RdbFile;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;
 import java.lang.management.ManagementFactory;
@@ -117,6 +118,7 @@ class DamagedDumpTest {
     }
 
     @Test
+    @Rotates
     void damagedDumpsAreRefusedOrUsable() {
         var random = new SplittableRandom(Seed.get());
         var dumps = dumps();

@@ -16,6 +16,7 @@ import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -26,7 +27,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -186,6 +186,7 @@ class DiskReserveTest {
     }
 
     @Test
+    @Rotates
     void aLongSeriesOfFailedRewritesIsSlowedDown() throws IOException {
         var server = new Server("");
         assertEquals("+OK", server.client.ask("SET large " + LARGE));
@@ -239,7 +240,7 @@ class DiskReserveTest {
     }
 
     @Test
-    @Tag("slow")
+    @Rotates
     void aReplicaDisconnectsWhenTooMuchWaitsForRoom() throws IOException {
         var master = new Server("--appendonly no");
         var replica = master.replica("");
@@ -269,7 +270,7 @@ class DiskReserveTest {
     }
 
     @Test
-    @Tag("slow")
+    @Rotates
     void aMasterAsksForAHandOverIfAReplicaHasRoom() throws IOException {
         var master = new Server("");
         master.replica("");

@@ -1,5 +1,6 @@
 package io.redpoll.node.recovery;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +10,8 @@ import io.redpoll.node.rdb.Lzf;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.ByteArrayOutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.ValueLayout;
@@ -102,6 +105,7 @@ class ExpandingDumpTest {
     }
 
     @Test
+    @Rotates
     void packedElementsTakeNoHeap() {
         try (var node = new ModelNode()) {
             var numbers = repeated("01 01", ENTRIES);
@@ -231,6 +235,7 @@ class ExpandingDumpTest {
     }
 
     @Test
+    @Needs(TIME)
     void overheadOfElementsCountsTowardsMaxmemory() {
         try (var node = new ModelNode("--maxmemory", "20mb")) {
             var reply = node.ask("RESTORE", "k", "0", payload(hex("11"), listpack(repeated("01 01", 4_000_000))));

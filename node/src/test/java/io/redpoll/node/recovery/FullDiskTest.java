@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.SmallDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,6 +49,7 @@ class FullDiskTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"always", "everysec"})
+    @Rotates
     void aLogThatCannotGrowStopsWritesAndLosesNothingAcknowledged(String fsync, @TempDir Path logs) throws IOException {
         var log = logs.resolve("log");
         Files.write(directory.resolve("other"), new byte[2 << 20]);
@@ -73,6 +75,7 @@ class FullDiskTest {
     }
 
     @Test
+    @Rotates
     void aFileThatCannotBeSavedIsTheOldOneAndWritesAreRefused(@TempDir Path logs) throws IOException {
         var log = logs.resolve("log");
         try (var node = new NodeProcess(directory, log);

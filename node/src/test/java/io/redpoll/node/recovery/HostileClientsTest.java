@@ -11,6 +11,7 @@ import io.redpoll.node.command.RandomCalls;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;
 import java.io.IOException;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// `-Dhostile.seconds=600 -Dseed=2` runs it for longer, with other calls. Their order across clients is always
 /// different.
 @Needs(PROCESS)
+@Rotates
 class HostileClientsTest {
     private static final int CLIENTS = 60;
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;
 import java.io.IOException;
@@ -45,6 +46,7 @@ class KillTest {
     }
 
     @Test
+    @Rotates
     void withEverysecTheLastSecondMayBeMissing() throws IOException {
         for (int round = 1; round <= KILLS / 6; round++) {
             roundOfLog(round, new Random(Seed.of(-round)), "everysec", 900, 600);
@@ -53,6 +55,7 @@ class KillTest {
     }
 
     @Test
+    @Rotates
     void whatWasSavedIsFoundWithoutALog() throws IOException {
         for (int round = 1; round <= KILLS / 2; round++) {
             roundOfSaving(round, new Random(Seed.of(1000 + round)));

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A value that does not fit twice into the heap, which is small here so that the test is fast.
 @Needs(PROCESS)
+@Rotates
 class LargeValueTest {
     private static final String HEAP = "-Xmx48m";
     private static final int BYTES = 32 << 20;

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The memory ceiling of a process follows `maxmemory`, and includes socket buffers.
 @Needs(PROCESS)
+@Rotates
 class ProcessCeilingTest {
     private final List<RespClient> slowClients = new ArrayList<>();
 

@@ -1,6 +1,7 @@
 package io.redpoll.node.recovery;
 
 import static io.redpoll.testing.Need.REAL_SERVER;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -108,6 +109,7 @@ class RdbFileTest {
     }
 
     @Test
+    @Needs(TIME)
     void whatIsWrittenAfterBgsaveIsNotInTheFile() throws IOException {
         try (var node = node();
                 var peer = new RespClient(node.port())) {

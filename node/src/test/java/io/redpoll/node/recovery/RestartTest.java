@@ -8,6 +8,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What a node finds on disk after it was killed.
 @Needs(PROCESS)
+@Rotates
 class RestartTest {
     @TempDir
     private Path directory;

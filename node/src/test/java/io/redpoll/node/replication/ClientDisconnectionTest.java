@@ -1,9 +1,11 @@
 package io.redpoll.node.replication;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
@@ -79,6 +81,7 @@ class ClientDisconnectionTest {
     }
 
     @Test
+    @Needs(TIME)
     void masterDisconnectsClientsWhenAReplicaReportsANewerEpoch() {
         assertTrue(replica.promise(2, SENTINEL).getGranted());
         assertFalse(replica.follow(1, master).getFollowing());

@@ -1,6 +1,7 @@
 package io.redpoll.node.replication;
 
 import static io.redpoll.node.Transcript.transcript;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,6 +18,7 @@ import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.proto.rpc.TakeOverRequest;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -153,6 +155,7 @@ class FailoverTest {
     }
 
     @Test
+    @Needs(TIME)
     void timeoutEndsTheWaitForASlowCommand() {
         var a = start("a");
         start("b").replicaOf(a);

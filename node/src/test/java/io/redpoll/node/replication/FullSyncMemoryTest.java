@@ -8,6 +8,7 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,6 +80,7 @@ class FullSyncMemoryTest {
 
     @Test
     @Needs(REAL_SERVER)
+    @Rotates
     void dataOfARedisServerReplacesTheOldWithinMaxmemory() throws IOException {
         try (var redis = new RedisServer(directory);
                 var master = new RespClient(redis.port())) {

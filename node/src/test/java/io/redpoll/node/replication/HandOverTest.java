@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,6 +8,7 @@ import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -174,6 +176,7 @@ class HandOverTest {
     }
 
     @Test
+    @Needs(TIME)
     void anElectionThatFailsHoldsNobodyForEver() {
         var pair = cluster();
         pair.promise(2);

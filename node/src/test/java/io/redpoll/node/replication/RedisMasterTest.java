@@ -12,6 +12,7 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RedisServer;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -223,6 +224,7 @@ class RedisMasterTest {
     }
 
     @Test
+    @Rotates
     void theMasterMayStartLater() throws Exception {
         int port = Ports.take();
         var ours = peer(opened(TestServers.start("--replicaof", "127.0.0.1 " + port)));
@@ -265,6 +267,7 @@ class RedisMasterTest {
     }
 
     @Test
+    @Rotates
     void aMasterThatLostItsDataEmptiesTheReplicaOnlyAfterASave() throws Exception {
         int port;
         RespClient ours;

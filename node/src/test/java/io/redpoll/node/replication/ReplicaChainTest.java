@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +84,7 @@ class ReplicaChainTest {
     }
 
     @Test
+    @Rotates
     void aLostMasterIsSeenByAllAndTheChainContinuesWithIt() {
         nodes.stop(top);
         awaitLink(middle, false);
@@ -118,6 +120,7 @@ class ReplicaChainTest {
     }
 
     @Test
+    @Rotates
     void nodesThatFollowEachOtherInACircleKeepTheirDataAndHaveNoLink() {
         assertEquals("OK", top.call("REPLICAOF 127.0.0.1 " + bottomPort));
         awaitLink(middle, false);

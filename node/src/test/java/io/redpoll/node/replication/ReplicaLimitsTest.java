@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -18,7 +19,9 @@ import io.redpoll.proto.rpc.PrepareCut;
 import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -128,6 +131,7 @@ class ReplicaLimitsTest {
     }
 
     @Test
+    @Rotates
     void replicaThatDoesNotReadGivesWayToOtherSnapshots() throws Exception {
         try (var node = TestServers.start("--repl-timeout", "1");
                 var hostile = new TestPeer(node.port());
@@ -140,6 +144,7 @@ class ReplicaLimitsTest {
     }
 
     @Test
+    @Needs(TIME)
     void replicaThatDoesNotReadDoesNotDelayTheFinalSnapshot(@TempDir Path directory) throws Exception {
         try (var node = new NodeProcess(directory, "--repl-timeout", "600");
                 var hostile = new TestPeer(node.port);
@@ -160,6 +165,7 @@ class ReplicaLimitsTest {
     /// The file for a replica is a pipe that nobody empties. Like a stalled disk, it keeps the final snapshot
     /// waiting.
     @Test
+    @Rotates
     void laterShutdownWithNosaveEndsTheWaitForTheFinalSnapshot(@TempDir Path directory) throws Exception {
         try (var node = new NodeProcess(directory, "--rdbcompression", "no");
                 var replica = new RespClient(node.port);
@@ -183,6 +189,7 @@ class ReplicaLimitsTest {
     }
 
     @Test
+    @Rotates
     void replyToAReplicaIsLimited(@TempDir Path directory) throws IOException {
         try (var node = NodeProcess.limitedTo(256, directory);
                 var replica = new RespClient(node.port);

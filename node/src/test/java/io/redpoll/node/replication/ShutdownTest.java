@@ -16,6 +16,7 @@ import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// A master shuts down while its replica lags behind. The replica's process is suspended until the test resumes it.
 @Needs(PROCESS)
+@Rotates
 class ShutdownTest {
     @TempDir
     Path directory;

@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,7 +11,9 @@ import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -19,7 +22,6 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -96,7 +98,7 @@ class StreamTimingTest {
 
     /// The replica's window is smaller than the snapshot, so the snapshot cannot end without the event loop.
     @Test
-    @Tag("slow")
+    @Rotates
     void commandThatWaitsForASnapshotEndsAFullResynchronization() {
         for (int i = 0; i < 4; i++) {
             master.call("SETRANGE key" + i + " 4000000 x");
@@ -123,7 +125,7 @@ class StreamTimingTest {
     }
 
     @Test
-    @Tag("slow")
+    @Needs(TIME)
     void replicaDoesNotCountAsSilentWhileTheEventLoopIsBlocked(@TempDir Path directory) {
         try (var follower = new TestNode(directory, Ports.take())) {
             follower.replicaOf(master);

@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -364,6 +366,7 @@ class SyncCommandsTest {
     }
 
     @Test
+    @Needs(TIME)
     void thereIsASignOfLife() throws IOException {
         var follower = follower(node("--repl-ping-replica-period", "1")).sync();
         expect(follower, "PING", "PING");
@@ -416,6 +419,7 @@ class SyncCommandsTest {
     }
 
     @Test
+    @Needs(TIME)
     void whoTakesTooLittleIsDisconnected() throws IOException {
         var node = node("--client-output-buffer-limit", "replica 1mb 0 0");
         var peer = peer(node);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -66,6 +67,7 @@ class FunctionCommandsTest {
     }
 
     @Test
+    @Rotates
     void libraryThatKeepsTooMuchIsNotCalled() {
         var library = "\"#!lua name=lib\\nlocal kept = {} redis.register_function('f', function()"
                 + " for i = 1, 40 do kept[#kept + 1] = string.rep('x', 1000000) end return #kept end)\"";

@@ -1,5 +1,6 @@
 package io.redpoll.node.scripting;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,8 +10,10 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.util.ArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -105,6 +108,7 @@ class LongScriptTest {
     }
 
     @Test
+    @Needs(TIME)
     void aScriptDoesNotRestartAfterAWriteWhoseReplyWasTooLong() throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
@@ -184,6 +188,7 @@ class LongScriptTest {
 
     /// A script that has written cannot begin again on another thread.
     @Test
+    @Rotates
     void otherEventLoopsDoNotWaitForAScriptThatHasWritten() throws Exception {
         try (var two = TestServers.start("--io-threads", "2", "--busy-reply-threshold", "50");
                 var script = new RespClient(two.port());
@@ -274,6 +279,7 @@ class LongScriptTest {
 
     /// Runs one script more than there are threads for slow commands.
     @Test
+    @Rotates
     void othersAreToldIfScriptsTakeAllThreads() throws Exception {
         var text = "EVAL \"while ARGV[1] == 'long' do redis.call('get', KEYS[1]) end return 1\" 1 k";
         var scripts = new ArrayList<RespClient>();

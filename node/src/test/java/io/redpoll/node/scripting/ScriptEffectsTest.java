@@ -7,11 +7,11 @@ import io.redpoll.node.TestServers;
 import io.redpoll.node.recovery.FunctionPayload;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The changes of scripts, and libraries of functions, on disk and on replicas.
@@ -90,7 +90,7 @@ class ScriptEffectsTest {
 
     /// Each library is far below the limit for one.
     @Test
-    @Tag("slow")
+    @Rotates
     void restoreOfManySlowLibrariesTimesOut() throws Exception {
         var dump = FunctionPayload.write(IntStream.range(0, 5_000)
                 .mapToObj(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,6 +90,7 @@ class SmallHeapScriptsTest {
     }
 
     @Test
+    @Rotates
     void libraryFromAFileIsNotBoundByTheLimitsForClients(@TempDir Path directory) throws IOException {
         var variables = "--" + "x".repeat(1 << 20) + "\nlocal s = 'x' for i = 1, 21 do s = s .. s end"
                 + " redis.register_function{function_name = 'f', callback = function() end, description = s}";
@@ -104,6 +106,7 @@ class SmallHeapScriptsTest {
     }
 
     @Test
+    @Rotates
     void libraryWhoseTablesWouldFillTheHeapLaterDoesNotPreventTheStart(@TempDir Path directory) throws IOException {
         var variables = """
                 local tables = {}

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,7 @@ class UndeclaredKeysTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"'HGET', 'job', 'priority'", "'DBSIZE'", "'KEYS', 'n*'", "'SCAN', 0", "'RANDOMKEY'"})
+    @Rotates
     void theyEndAlthoughOthersNeedAllKeys(String read) throws Exception {
         try (var node = TestServers.start("--io-threads", "2");
                 var client = new RespClient(node.port())) {

@@ -13,6 +13,7 @@ import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -301,6 +302,7 @@ class AclCommandsTest {
     /// A copy of the file for each event loop would not fit into the heap.
     @Test
     @Needs(PROCESS)
+    @Rotates
     void concurrentLoadsOfALargeFileSucceed(@TempDir Path directory) throws Exception {
         int loops = 4;
         var file = Files.writeString(directory.resolve("users.acl"), ("#".repeat(100_000) + "\n").repeat(180));
@@ -325,6 +327,7 @@ class AclCommandsTest {
 
     @Test
     @Needs(PROCESS)
+    @Rotates
     void textOfAUserIsChargedToTheHeap(@TempDir Path directory) throws Exception {
         var patterns = IntStream.range(0, 120).mapToObj(i -> " ~" + i + "x".repeat(60_000));
         var file = Files.writeString(

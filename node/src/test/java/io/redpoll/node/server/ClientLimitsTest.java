@@ -1,5 +1,6 @@
 package io.redpoll.node.server;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,7 +9,9 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -62,6 +65,7 @@ class ClientLimitsTest {
     }
 
     @Test
+    @Needs(TIME)
     void libraryInAFileMayTakeLongerToLoadThanOneOfAClient(@TempDir Path directory) throws IOException {
         var library = "#!lua name=slow\nfor i = 1, %d do end redis.register_function('f', function() return 1 end)";
         long rounds = 1_000_000;
@@ -298,6 +302,7 @@ class ClientLimitsTest {
     /// Each buffer also uses heap memory, so one buffer for each message would be too expensive.
     @ParameterizedTest
     @ValueSource(strings = {"HELLO 3\r\nCLIENT TRACKING ON BCAST", "PSUBSCRIBE *", "MONITOR"})
+    @Rotates
     void messagesThatAClientDoesNotReadShareBuffers(String listen) throws IOException {
         try (var node = TestServers.start();
                 var stalled = connectWithoutReading(node.port());
@@ -313,6 +318,7 @@ class ClientLimitsTest {
     }
 
     @Test
+    @Rotates
     void clientThatDoesNotReadWhichKeysHaveChangedGetsASummary() throws IOException {
         try (var node = TestServers.start();
                 var stalled = connectWithoutReading(node.port());

@@ -7,6 +7,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
@@ -98,6 +99,7 @@ class ClientMemoryTest {
 
     @ParameterizedTest
     @EnumSource
+    @Rotates
     void clientThatHoldsMostIsClosed(Holding holding) throws IOException {
         try (var other = new RespClient(NODE.port());
                 var greedy = new RespClient(NODE.port())) {

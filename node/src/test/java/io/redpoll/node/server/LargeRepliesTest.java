@@ -8,6 +8,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -64,6 +65,7 @@ class LargeRepliesTest {
                 "HGETEX h EX 1000 FIELDS 9 f0 f1 f2 f3 f4 f5 f6 f7 f8",
                 "EVAL \"return redis.call('LPOP', KEYS[1], 10)\" 1 l"
             })
+    @Rotates
     void nothingIsRemovedIfTheClientCannotGetIt(String call) throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             fill(peer);

@@ -8,6 +8,7 @@ import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Requests with very many arguments, on a node with a small heap and many event loops.
 @Needs(PROCESS)
+@Rotates
 class ManyArgumentsTest {
     private static final int LOOPS = 10;
 

@@ -9,6 +9,7 @@ import io.redpoll.node.TestServers;
 import io.redpoll.node.recovery.FunctionPayload;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -126,6 +127,7 @@ class SmallRequestsTest {
                 "SORT l GET%s",
                 "MIGRATE 127.0.0.1 1 \"\" 0 1000 KEYS%s"
             })
+    @Rotates
     void manyLongWordsAreNotCopied(String command) throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             assertEquals(

@@ -7,6 +7,7 @@ import com.sun.management.ThreadMXBean;
 import io.redpoll.node.TestServers;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -68,6 +69,7 @@ class TemporaryHeapTest {
     private final ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
 
     @Test
+    @Rotates
     void noCommandCopiesLongTextsWithoutCharge() throws IOException {
         var otherThreads = Arrays.stream(threads.getAllThreadIds()).boxed().collect(Collectors.toSet());
         var budget = HeapBudget.COMMANDS.open();

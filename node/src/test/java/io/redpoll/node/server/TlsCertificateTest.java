@@ -1,8 +1,11 @@
 package io.redpoll.node.server;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +30,7 @@ class TlsCertificateTest {
 
     /// Active clients see no error, whether they stay connected or connect again for each request.
     @Test
+    @Rotates
     void certificateIsReplacedUnderLoad() throws Exception {
         try (var server = new TlsServer(directory)) {
             var client = server.client();
@@ -74,6 +78,7 @@ class TlsCertificateTest {
 
     /// The former files are used until the key matches the certificate, and if a file is damaged.
     @Test
+    @Needs(TIME)
     void wrongFilesAreNotUsed() throws Exception {
         try (var server = new TlsServer(directory);
                 var log = new LogWatch()) {

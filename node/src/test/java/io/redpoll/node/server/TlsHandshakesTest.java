@@ -1,5 +1,6 @@
 package io.redpoll.node.server;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -23,6 +24,8 @@ import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
@@ -115,6 +118,7 @@ class TlsHandshakesTest {
     }
 
     @Test
+    @Needs(TIME)
     void newestIdleSessionsAreClosedFarAboveTheCeiling() throws Exception {
         var servers = connectMany();
         ceiling.limitTo(() -> FULL_BYTES);
@@ -131,6 +135,7 @@ class TlsHandshakesTest {
     }
 
     @Test
+    @Rotates
     void manySessionsCannotGrowFarAboveTheCeiling() throws Exception {
         var servers = connectMany();
         var harmless = channels.getFirst();

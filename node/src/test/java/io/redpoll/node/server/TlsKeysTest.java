@@ -9,6 +9,7 @@ import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.OpenSslTool;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -138,6 +139,7 @@ class TlsKeysTest {
     @ParameterizedTest
     @ValueSource(strings = {"dump.rdb", "appendonlydir/appendonly.aof.1.incr.aof", "node.log"})
     @Needs(PROCESS)
+    @Rotates
     void fileIntoWhichAClientHasWrittenAKeyIsRefused(String file, @TempDir Path data) throws Exception {
         var blocks = "\n" + Files.readString(issue("leaf", P_256, "authority"))
                 + Files.readString(directory.resolve("leaf.key"));

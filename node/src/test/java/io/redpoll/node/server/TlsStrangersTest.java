@@ -14,6 +14,7 @@ import io.redpoll.testing.Need;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.TestAuthority;
 import io.redpoll.testing.Tier;
@@ -276,6 +277,7 @@ class TlsStrangersTest {
     /// The JDK would normalize the name, in quadratic time, and only then refuse it for its length.
     @Test
     @Needs(Need.PROCESS)
+    @Rotates
     void serverNameIsNotParsed() throws IOException {
         var authority = new TestAuthority(directory, "authority");
         var own = authority.issue("server");

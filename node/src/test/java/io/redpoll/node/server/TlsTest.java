@@ -1,5 +1,6 @@
 package io.redpoll.node.server;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,7 +11,9 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -186,6 +189,7 @@ class TlsTest {
     /// If a TLS 1.3 cipher suite is configured, the node uses the JDK's TLS implementation.
     @ParameterizedTest
     @CsvSource({"100, ''", "10, TLS_AES_256_GCM_SHA384"})
+    @Rotates
     void largeValueComesBackAsItWas(int megabytes, String suites) throws IOException {
         var value = new byte[megabytes << 20];
         new Random(1).nextBytes(value);
@@ -203,6 +207,7 @@ class TlsTest {
     /// The client sends everything before it reads.
     @ParameterizedTest
     @ValueSource(strings = {"", "TLS_AES_256_GCM_SHA384"})
+    @Needs(TIME)
     void longPipelineIsAnsweredInOrder(String suites) throws IOException {
         int count = 200_000;
         try (var server = new TlsServer(directory, "--tls-ciphersuites", suites);

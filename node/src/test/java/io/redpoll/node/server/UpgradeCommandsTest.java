@@ -1,5 +1,6 @@
 package io.redpoll.node.server;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,6 +13,7 @@ import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusRequest;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -76,6 +78,7 @@ class UpgradeCommandsTest {
     }
 
     @Test
+    @Needs(TIME)
     void limitsForClientsDoNotCutPeersOff() throws IOException {
         try (var node = TestServers.start("--requirepass", "hush", "--busy-reply-threshold", "1");
                 var operator = new RespClient(node.port());

@@ -1,15 +1,16 @@
 package io.redpoll.node.store;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.management.ThreadMXBean;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Needs;
 import java.lang.management.ManagementFactory;
 import java.util.function.IntToLongFunction;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("slow")
+@Needs(TIME)
 class AllocationTest {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final int KEYS = 200;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -100,6 +101,7 @@ class BitmapsTest {
 
     @ParameterizedTest
     @EnumSource
+    @Rotates
     void combineAgreesWithTheModel(BitOperation operation) {
         var random = new SplittableRandom(Seed.of(operation.name().hashCode()));
         for (int round = 0; round < 400; round++) {

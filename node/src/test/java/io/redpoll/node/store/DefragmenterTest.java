@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -9,6 +10,8 @@ import io.redpoll.node.config.DefragConfig;
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -128,6 +131,7 @@ class DefragmenterTest {
     }
 
     @Test
+    @Rotates
     void largeCollectionsMoveWhileTheyChange() throws Exception {
         var random = new SplittableRandom(Seed.get());
         try (var store = new TestStore(slab)) {
@@ -185,6 +189,7 @@ class DefragmenterTest {
     }
 
     @Test
+    @Needs(TIME)
     void snapshotHasEachKeyOnceAlthoughTheyMove() {
         try (var store = new TestStore(slab)) {
             fillSparsely(store);
@@ -223,6 +228,7 @@ class DefragmenterTest {
     }
 
     @Test
+    @Rotates
     void streamsMoveWithTheirGroupsAndProducers() {
         try (var store = new TestStore(slab)) {
             int streams = 1000;

@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -9,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -67,6 +70,7 @@ class EvictionTest {
 
     @ParameterizedTest
     @ValueSource(longs = {2_000_000, Long.MAX_VALUE})
+    @Rotates
     void onlyVolatileKeyOfALargeSlotIsFound(long expiresAtMs) {
         store.config.policy(EvictionPolicy.VOLATILE_LRU);
         for (int i = 0; i < 500_000; i++) {
@@ -128,6 +132,7 @@ class EvictionTest {
     /// Each search took 0.3 s when it counted all databases a thousand times.
     @Test
     @Timeout(30)
+    @Rotates
     void searchEndsSoonIfNoKeyExpires() {
         for (int database = 0; database < 16; database++) {
             store.database = database;
@@ -181,6 +186,7 @@ class EvictionTest {
     /// idle; with random eviction it would be half. The result of one round may vary by half a percent, so several
     /// rounds are added up.
     @Test
+    @Rotates
     void leastRecentlyUsedGoFirst() {
         long gone = 0;
         long inUse = 0;
@@ -198,6 +204,7 @@ class EvictionTest {
     }
 
     @Test
+    @Needs(TIME)
     void lastKeyOfAllCanGoWhileASlotIsChosen() {
         var counts = new SlotCounts(/* isInHeap= */ true);
         var round = new AtomicInteger();

@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -7,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
@@ -76,6 +79,7 @@ class HyperLogLogsTest {
     /// Both encodings have the same registers, whatever was added.
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
+    @Rotates
     void bothEncodingsCountAlike(long seed) {
         var random = new SplittableRandom(Seed.of(seed));
         sparseBytesMax(1 << 20);
@@ -104,6 +108,7 @@ class HyperLogLogsTest {
     /// nothing was changed.
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+    @Needs(TIME)
     void damagedSketchesAreReadOrRefused(long seed) {
         var random = new SplittableRandom(Seed.of(seed));
         for (int round = 0; round < 300; round++) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -111,6 +112,7 @@ class SetsTest {
     /// Iterations would otherwise still visit all former segments.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Rotates
     void setThatHasShrunkGivesUpItsSegments(boolean isInOrderOfScan) {
         long emptyBytes = store.slab.usedExactly();
         var members = IntStream.range(0, 200_000).mapToObj(i -> "m" + i).collect(Collectors.toList());

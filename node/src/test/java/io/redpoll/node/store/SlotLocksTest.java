@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Tier;
 import java.util.ArrayList;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
@@ -56,6 +57,7 @@ class SlotLocksTest {
 
     /// Operations under locks behave as if one thread ran them all, in every interleaving that Lincheck tries.
     @Test
+    @Rotates
     void guardedOperationsAreLinearizable() {
         new ModelCheckingOptions()
                 .threads(2)

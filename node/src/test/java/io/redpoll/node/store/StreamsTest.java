@@ -1,5 +1,6 @@
 package io.redpoll.node.store;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -8,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.store.StreamTrim.References;
 import io.redpoll.proto.bytes.Slice;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -235,6 +238,7 @@ class StreamsTest {
 
     /// A chunk of hundreds of entries, so that the counters in its master entry need more and then fewer bytes.
     @Test
+    @Rotates
     void aLargeChunkIsEmptiedEntryByEntry() {
         limits(0, 0);
         for (int i = 1; i <= 5000; i++) {
@@ -278,6 +282,7 @@ class StreamsTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Needs(TIME)
     void behavesAsAMapOfMaps(int round) {
         var random = new SplittableRandom(Seed.of(round));
         limits(random.nextInt(3) == 0 ? 4096 : random.nextInt(200), random.nextInt(12));

@@ -22,6 +22,7 @@ import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ class SwapTest {
     private static final int REGION_BYTES = 2 << 20;
 
     @Test
+    @Rotates
     void recordAsLargeAsTheLimitReachesTheJournal() throws Exception {
         runInProcess("record");
     }
@@ -50,11 +52,13 @@ class SwapTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"small values", "large values"})
+    @Rotates
     void residentDataMakesRoomForAGrowingProcess(String scenario) throws Exception {
         runInProcess(scenario);
     }
 
     @Test
+    @Rotates
     void scriptDoesNotKeepItsSlotsAtTheLimit() throws Exception {
         runInProcess("script");
     }

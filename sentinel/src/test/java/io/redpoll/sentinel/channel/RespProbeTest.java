@@ -15,6 +15,7 @@ import io.redpoll.node.config.ConfigLines;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.sentinel.state.Directives;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.TestAuthority;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -89,6 +90,7 @@ class RespProbeTest {
     }
 
     @Test
+    @Rotates
     void endlessTlsMessagesBreakTheConnection(@TempDir Path directory) throws Exception {
         var authority = new TestAuthority(directory, "authority");
         var own = authority.issue("server");

@@ -8,6 +8,7 @@ import io.redpoll.sentinel.PeerPort;
 import io.redpoll.sentinel.TestChannels;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Tier;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
+@Rotates
 class RpcChannelsTest {
     private static final int CALLERS = 8;
 

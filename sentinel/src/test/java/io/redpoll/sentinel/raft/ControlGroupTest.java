@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.raft;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,6 +18,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Need;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.SmallDisk;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -177,7 +179,7 @@ class ControlGroupTest {
     }
 
     @Test
-    @Tag("slow")
+    @Needs(TIME)
     void proposalWithoutAMajorityFailsInPlainWords() throws Exception {
         var down = new Member("127.0.0.1", Ports.take());
         try (var member = new TestMember(directory, SELF, List.of(SELF, down))) {
@@ -188,7 +190,7 @@ class ControlGroupTest {
     }
 
     @Test
-    @Tag("slow")
+    @Needs(TIME)
     void followerWithAnOlderLogMakesTheOtherFollowerTheCandidate() throws Exception {
         int port = Ports.take(3);
         var members = IntStream.range(port, port + 3)
@@ -270,7 +272,7 @@ class ControlGroupTest {
 
     /// If Ratis cannot write a vote, it still renames the empty temporary file.
     @Test
-    @Tag("slow")
+    @Needs(TIME)
     void memberContinuesAfterAFullDiskHasEmptiedItsVote() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
@@ -289,6 +291,7 @@ class ControlGroupTest {
 
     @Test
     @Needs(Need.ROOT)
+    @Rotates
     void memberCommitsAgainAfterItsDiskWasFull() throws Exception {
         try (var disk = new SmallDisk(directory, 1);
                 var member = new TestMember(directory, SELF, List.of(SELF))) {
@@ -322,7 +325,7 @@ class ControlGroupTest {
     }
 
     @Test
-    @Tag("slow")
+    @Needs(TIME)
     void newMemberTakesTheSnapshotOfTheLeader() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             member.group.propose(joining("a"));

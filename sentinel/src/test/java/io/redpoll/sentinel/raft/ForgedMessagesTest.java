@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.raft;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +12,9 @@ import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -234,6 +237,7 @@ class ForgedMessagesTest {
     }
 
     @Test
+    @Needs(TIME)
     void memberWithManyListsOfMembersIsRestarted() throws IOException {
         var machine = member.group.division().getStateMachine();
         var list = members().getConfigurationEntry();
@@ -281,6 +285,7 @@ class ForgedMessagesTest {
 
     /// Without a snapshot, the next start, or a follower that is behind, would need the heap for all of them.
     @Test
+    @Rotates
     void fewLargeEntriesCauseASnapshot() throws Exception {
         int entryBytes = 500 << 10;
         var entry = ControlEntry.newBuilder().setPart("x".repeat(entryBytes));

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.rebalance;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,8 @@ import io.redpoll.proto.cluster.SlotLoads;
 import io.redpoll.proto.cluster.SlotPlan;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -104,6 +107,7 @@ class RebalancePolicyTest {
     /// Processor time continuously varies by half.
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
+    @Rotates
     void shardsGetTheSameLoadAndThenKeepTheirSlots(long round) {
         var random = new Random(Seed.of(round));
         split(2 + random.nextInt(6));
@@ -177,6 +181,7 @@ class RebalancePolicyTest {
 
     /// Moving the slot would make another shard as busy as its current shard.
     @Test
+    @Rotates
     void aSlotWithMostOfTheLoadStays() {
         split(3);
         loads.set(7, 10_000_000, 10_000_000_000L, 0.9);
@@ -187,6 +192,7 @@ class RebalancePolicyTest {
 
     /// The load repeatedly jumps between two slots. [#run(int)] checks how often each of them moves.
     @Test
+    @Needs(TIME)
     void aSlotMovesOnceAnHourAtMost() {
         lookNs = TimeUnit.MINUTES.toNanos(1);
         split(2);
