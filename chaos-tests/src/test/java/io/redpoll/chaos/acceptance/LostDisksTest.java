@@ -1,5 +1,6 @@
 package io.redpoll.chaos.acceptance;
 
+import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,15 +10,15 @@ import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Await;
+import io.redpoll.testing.Needs;
 import java.io.IOException;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// Servers that have lost their data directories join the cluster again without an operator.
 @ExtendWith(SharedCluster.class)
-@Tag("slow")
+@Needs(TIME)
 class LostDisksTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int FOO = 12182;
