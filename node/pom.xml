@@ -14,8 +14,8 @@
 
     <properties>
         <program.main>io.redpoll.node.Main</program.main>
-        <!-- The tests of the default tier are so short that the optimizing JIT compiler costs more than it saves. -->
-        <tests.jvm>-Xms512m -XX:TieredStopAtLevel=1</tests.jvm>
+        <!-- Less inlining saves about an eighth of the tests' processor time, because the JVM compiles less. -->
+        <tests.jvm>-Xms512m -XX:InlineSmallCode=500 -XX:FreqInlineSize=100</tests.jvm>
     </properties>
 
     <dependencies>
@@ -139,20 +139,4 @@
             </plugin>
         </plugins>
     </build>
-
-    <profiles>
-        <!-- With -Dtier=ci or -Dtier=full, the tests run with the compiler that production uses. -->
-        <profile>
-            <id>optimizing-compiler</id>
-            <activation>
-                <property>
-                    <name>tier</name>
-                </property>
-            </activation>
-            <properties>
-                <!-- Less inlining saves about an eighth of the tests' processor time. -->
-                <tests.jvm>-Xms512m -XX:InlineSmallCode=500 -XX:FreqInlineSize=100</tests.jvm>
-            </properties>
-        </profile>
-    </profiles>
 </project>
