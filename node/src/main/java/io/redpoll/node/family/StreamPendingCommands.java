@@ -147,11 +147,15 @@ public final class StreamPendingCommands implements Family {
         StreamDelivery.requireConsumer(call, group, call.at(3));
         var delivery = new StreamDelivery(call, call.at(1), group, call.at(3));
         delivery.reserve(asked.ids.length + 2L); // also for the consumer and its record
-        delivery.createConsumer();
         boolean isLastSet = asked.lastId.isAfter(group.last());
         if (isLastSet) {
             stream.groups().set(group, asked.lastId, group.read());
         }
+        if (asked.isFromSnapshot) {
+            restorePending(call, group, delivery, asked);
+            return;
+        }
+        delivery.createConsumer();
         int recorded = call.recorded();
         int mark = call.reply().size();
         int shown = 0;
@@ -167,16 +171,22 @@ public final class StreamPendingCommands implements Family {
         delivery.end();
     }
 
+    /// Makes the entries pending, whether the stream has them or not. The call is journalled as it is, and nobody
+    /// reads its reply.
+    private static void restorePending(Call call, StreamGroup group, StreamDelivery delivery, Claim asked) {
+        var consumer = delivery.consumer();
+        consumer.active(asked.nowMs);
+        for (var id : asked.ids) {
+            call.streams().groups().deliver(group, consumer, id.ms(), id.seq(), asked.deliveredMs, asked.retryCount);
+        }
+        call.reply().array(0);
+        delivery.end();
+    }
+
     /// Claims one entry for the consumer and adds it to the reply; returns false if the entry was not claimed.
     private static boolean claim(
             Call call, Streams stream, StreamGroup group, StreamDelivery delivery, Claim asked, StreamId id) {
         var pending = stream.groups().find(group, id);
-        if (asked.isFromSnapshot) {
-            var consumer = delivery.consumer();
-            consumer.active(stream.nowMs());
-            stream.groups().deliver(group, consumer, id.ms(), id.seq(), asked.deliveredMs, asked.retryCount);
-            return false; // nobody reads the reply, and the call is journalled as it is
-        }
         if (!stream.has(id)) {
             if (pending != null) {
                 forget(stream, group, delivery, id, pending.deliveredMs(), pending.count());

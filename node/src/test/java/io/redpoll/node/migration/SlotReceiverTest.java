@@ -11,6 +11,8 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.Node;
+import io.redpoll.node.TestServers;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.server.StallingDisk;
 import io.redpoll.proto.peer.PeerChannels;
@@ -24,6 +26,7 @@ import io.redpoll.testing.Await;
 import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -150,6 +153,30 @@ class SlotReceiverTest {
             assertTrue(refusal.contains("its disk are too slow"), refusal);
             channel.shutdownNow();
         }
+    }
+
+    @Test
+    void pendingEntryOfANewConsumerReachesTheAppendOnlyFile() throws Exception {
+        try (var cluster = new TwoMasterCluster(SlotReceiverTest::startWithDebugCommand)) {
+            var channel = channelToTarget(cluster);
+            var answers = new LinkedBlockingQueue<SlotsReceived>();
+            begin(cluster, channel, answers)
+                    .onNext(commands(
+                            "XGROUP CREATE {k} g 0 MKSTREAM", "XCLAIM {k} g new 0 1-1 RETRYCOUNT 1 FORCE FORCE"));
+            assertEquals("", refusal(answers));
+            cluster.commitTransfer();
+
+            assertEquals("+OK", cluster.atTarget.ask("DEBUG LOADAOF"));
+
+            assertEquals("[:1, $1-1, $1-1, [[$new, $1]]]", cluster.atTarget.ask("XPENDING {k} g"));
+            channel.shutdownNow();
+        }
+    }
+
+    private static Node startWithDebugCommand(String... directives) {
+        var all = new ArrayList<>(List.of(directives));
+        all.addAll(List.of("--appendonly", "yes", "--enable-debug-command", "yes"));
+        return TestServers.start(all.toArray(String[]::new));
     }
 
     @Test
