@@ -294,9 +294,10 @@ public final class SentinelHosting implements AutoCloseable {
             isJoining = false;
             // If another sentinel gets this one's former address, the map drops this one until it has its new address.
             // So an entry counts only if it has the current address.
+            var ownIfKnown = SentinelAddresses.of(control.self()).toList();
             wasListed |= map.getSentinelsList().stream()
                     .flatMap(SentinelAddresses::of)
-                    .anyMatch(address -> address.equals(ownAddress()));
+                    .anyMatch(ownIfKnown::contains);
         } else if (wasListed) {
             wasListed = (starting != null || sentinel != null) && !tryStartThread(this::end);
         } else if (isJoining) {

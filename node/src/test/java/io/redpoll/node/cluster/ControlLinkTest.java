@@ -12,6 +12,7 @@ import io.redpoll.node.TestServers;
 import io.redpoll.node.bus.FakeControl;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.journal.Disk;
+import io.redpoll.node.server.LogWatch;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
@@ -33,6 +34,7 @@ import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotMove;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
+import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -140,6 +142,27 @@ class ControlLinkTest {
             var _ = peer.shard().lead(LeadRequest.newBuilder().setMap(map).build());
         }
         startNode().close();
+    }
+
+    @Test
+    void mapThatListsTheSentinelOfANodeWithoutAnAddressIsApplied() throws IOException {
+        try (var log = new LogWatch();
+                var node = TestServers.startEverywhere("--cluster-enabled", "yes");
+                var client = new RespClient(node.port());
+                var peer = new TestPeer(node.port())) {
+            var id = client.ask("CLUSTER MYID").substring(1);
+            var map = ClusterMap.newBuilder()
+                    .setVersion(1)
+                    .addNodes(NodeEntry.newBuilder().setId(id))
+                    .addSentinels(SentinelEntry.newBuilder()
+                            .setId(id)
+                            .setHost("127.0.0.1")
+                            .setPort(1));
+
+            var _ = peer.shard().lead(LeadRequest.newBuilder().setMap(map).build());
+
+            assertFalse(log.text().contains("Cannot apply cluster map"), log.text());
+        }
     }
 
     private Node startNode() throws IOException {
