@@ -67,6 +67,9 @@ public final class UserChanges {
     /// Null outside cluster mode.
     private volatile @Nullable ConfiguredUsers configured;
 
+    /// Guarded by this object.
+    private long refusedVersion;
+
     /// A node's access to the rest of its cluster.
     public interface Cluster {
         /// For a node that is in no cluster.
@@ -344,7 +347,8 @@ public final class UserChanges {
         }
     }
 
-    /// Applies the users that the cluster has agreed on, if they are newer than the present ones.
+    /// Applies the users that the cluster has agreed on, if they are newer than the present ones. Logs an error
+    /// instead if they are invalid or too large.
     public synchronized void take(ClusterUsers next, CommandTable table) {
         var record = configured;
         if (next.getVersion() == 0) {
@@ -353,8 +357,22 @@ public final class UserChanges {
                 record.endEdits();
             }
         } else if (next.getVersion() > agreed.getVersion()) {
-            users.requireLoadable(next.getUsersList(), table);
+            try {
+                users.requireLoadable(next.getUsersList(), table);
+            } catch (CommandException invalid) {
+                logRefusal(next.getVersion(), invalid);
+                return;
+            }
             apply(next, table);
+        }
+    }
+
+    /// Each later cluster map repeats the users, so a version is logged only once.
+    private void logRefusal(long version, CommandException reason) {
+        if (version != refusedVersion) {
+            refusedVersion = version;
+            LOG.severe("Cannot use version " + version + " of the cluster's users, so this node keeps its former ones: "
+                    + reason.getMessage());
         }
     }
 

@@ -10,6 +10,7 @@ import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.server.LogWatch;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.Proposal;
@@ -180,6 +181,21 @@ class UserChangesTest {
         var changes = new Member("first").changes;
         assertTrue(changes.canLoad(next.build(), TABLE));
         assertFalse(changes.canLoad(next.addUsers(line).build(), TABLE));
+    }
+
+    @Test
+    void invalidUsersFromAPeerAreLoggedOnceAndChangeNothing() throws IOException {
+        var member = new Member("first", "a on");
+        var next =
+                ClusterUsers.newBuilder().setVersion(7).addUsers("b on no-rule").build();
+        try (var log = new LogWatch()) {
+            member.changes.take(next, TABLE);
+            member.changes.take(next, TABLE);
+
+            var lines = log.messages().stream().filter(line -> line.contains("version 7 of the cluster's users"));
+            assertEquals(1, lines.count(), log.text());
+        }
+        assertEquals(List.of("a", "default"), member.enabled());
     }
 
     @Test
