@@ -66,11 +66,27 @@ public final class AofUpgrade {
         try (var file = disk.append(to)) {
             disk.copy(rdb, 0, Long.MAX_VALUE, file);
             file.sync();
+        } catch (IOException failed) {
+            linkRdb(to, failed);
         }
         disk.syncDirectory(config.path());
         save(to.getFileName().toString());
         copy = to;
         return rdb;
+    }
+
+    /// A link needs no room on the disk. It is the second choice, because an operator who overwrites the RDB file in
+    /// place then changes the base, too.
+    private void linkRdb(Path to, IOException copyFailure) throws IOException {
+        disk.delete(to);
+        try {
+            disk.link(rdb, to);
+        } catch (IOException linkFailure) {
+            throw new IOException(
+                    "Cannot copy " + rdb + " to " + to + ": " + copyFailure.getMessage()
+                            + ". Make room for it, or start with appendonly no",
+                    linkFailure);
+        }
     }
 
     /// Removes the copy of an RDB file that turned out to be unusable, so that the operator can replace the file.

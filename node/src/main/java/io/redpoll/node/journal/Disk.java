@@ -46,6 +46,11 @@ public interface Disk {
     /// Replaces `to` atomically. Durable after [#syncDirectory(Path)].
     void rename(Path from, Path to) throws IOException;
 
+    /// Creates a hard link. Durable after [#syncDirectory(Path)]. By default, the file system has none.
+    default void link(Path existing, Path link) throws IOException {
+        throw new IOException("hard links are not supported");
+    }
+
     void delete(Path path) throws IOException;
 
     /// Replaces the content of a small file, or creates it: atomic, and durable when this returns.

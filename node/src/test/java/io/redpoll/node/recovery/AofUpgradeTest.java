@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
+import io.redpoll.node.journal.ForwardingDisk;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.RespCommands;
 import java.io.ByteArrayOutputStream;
@@ -122,6 +123,35 @@ class AofUpgradeTest {
         assertHolds("GET old", "$value");
         Files.delete(directory.resolve("dump.rdb"));
         assertHolds("GET old", "$value");
+    }
+
+    @Test
+    void anRdbFileBecomesTheBaseWithoutRoomForACopy() throws IOException {
+        try (var node = node("no");
+                var peer = new RespClient(node.port())) {
+            peer.ask("SET old value");
+            peer.ask("SAVE");
+        }
+        var full = new ForwardingDisk(Disk.system()) {
+            @Override
+            public DiskFile append(Path path) throws IOException {
+                var file = super.append(path);
+                if (path.endsWith("dump.rdb")) {
+                    file.writeAll("REDIS");
+                    file.close();
+                    throw new IOException("No space left on device");
+                }
+                return file;
+            }
+        };
+
+        try (var node = TestServers.start(full, directory, error -> {}, "--bind", "127.0.0.1", "--appendonly", "yes");
+                var peer = new RespClient(node.port())) {
+            assertEquals(":6", peer.ask("APPEND old s"));
+            assertEquals("+OK", peer.ask("SAVE"));
+        }
+
+        assertHolds("GET old", "$values");
     }
 
     @Test
