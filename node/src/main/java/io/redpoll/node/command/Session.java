@@ -153,6 +153,9 @@ public final class Session {
     ///
     /// @throws CommandException if the reply would exceed the client's limits
     void reserveReply(long bytes) {
+        if (isReplyRefused) {
+            return; // no limit applies to a reply that is dropped
+        }
         boolean mayEnd = mayEndReply;
         mayEndReply = true;
         try {

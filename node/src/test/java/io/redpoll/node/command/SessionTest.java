@@ -81,4 +81,15 @@ class SessionTest {
 
         assertEquals(0, reply.capacity());
     }
+
+    @Test
+    void droppedReplyReservesNoMemory() {
+        var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+        var session = Session.within(Caller.REPLAY, DiscardingConnection.INSTANCE, reply);
+        session.discardReplies();
+
+        session.reserveReply(2 << 20);
+
+        assertEquals(0, reply.capacity());
+    }
 }
