@@ -280,12 +280,8 @@ class TlsStrangersTest {
     @Rotates
     void serverNameIsNotParsed() throws IOException {
         var authority = new TestAuthority(directory, "authority");
-        var own = authority.issue("server");
         int port = Ports.take();
-        var directives =
-                "--tls-port %d --tls-auth-clients no --tls-ciphersuites TLS_AES_256_GCM_SHA384 --tls-cert-file %s --tls-key-file %s"
-                        .formatted(port, own.certificate(), own.key());
-        try (var _ = NodeProcess.limitedTo(256, directory, directives.split(" "));
+        try (var _ = startWithJdkTls(authority, port);
                 var socket =
                         (SSLSocket) authority.client(null).getSocketFactory().createSocket("127.0.0.1", port)) {
             var parameters = socket.getSSLParameters();
@@ -295,6 +291,34 @@ class TlsStrangersTest {
 
             assertEquals("+PONG", new RespClient(socket).ask("PING"));
         }
+    }
+
+    /// The JDK would keep each resumed session as long as the connection that got the first ticket.
+    @Test
+    @Needs(Need.PROCESS)
+    @Rotates
+    void jdkResumesNoSessionOfTls13() throws IOException {
+        var authority = new TestAuthority(directory, "authority");
+        var sockets = authority.client(null).getSocketFactory();
+        int port = Ports.take();
+        try (var _ = startWithJdkTls(authority, port);
+                var first = (SSLSocket) sockets.createSocket("127.0.0.1", port);
+                var second = (SSLSocket) sockets.createSocket("127.0.0.1", port)) {
+            assertEquals("+PONG", new RespClient(first).ask("PING"));
+            assertEquals("+PONG", new RespClient(second).ask("PING"));
+
+            // A resumed session has the creation time of the first one.
+            assertTrue(
+                    second.getSession().getCreationTime() > first.getSession().getCreationTime());
+        }
+    }
+
+    private NodeProcess startWithJdkTls(TestAuthority authority, int port) throws IOException {
+        var own = authority.issue("server");
+        var directives =
+                "--tls-port %d --tls-auth-clients no --tls-ciphersuites TLS_AES_256_GCM_SHA384 --tls-cert-file %s --tls-key-file %s"
+                        .formatted(port, own.certificate(), own.key());
+        return NodeProcess.limitedTo(256, directory, directives.split(" "));
     }
 
     /// The preface of HTTP/2, empty settings, and the headers of a call (RFC 9113; RFC 7541, section 6.2.2).
