@@ -10,6 +10,7 @@ import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Tier;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -116,6 +117,67 @@ class FullContainerTest {
                 assertTrue(mib >= 50, "no large entry was accepted");
                 askOrError(node, trim + "x".repeat(mib << 20));
             }
+        }
+    }
+
+    /// The byte after the large value doubles each buffer. One event loop closes the clients of the other, too.
+    @Test
+    void isNotKilledByManyUnreadRepliesAtOnce() throws IOException {
+        try (var node = start(256, "--io-threads", "2");
+                var writer = node.awaitServer("secret").client("secret");
+                var sockets = new Sockets(node.host(), 6379)) {
+            assertEquals(":1000000", writer.ask("SETRANGE large 999999 x"));
+            var readers = logIn(sockets, 1_000);
+
+            for (var reader : readers) {
+                Sockets.send(reader, "MGET", "large", "missing");
+            }
+
+            readers.forEach(FullContainerTest::awaitReplyOrEnd);
+            assertEquals(":1000000", writer.ask("STRLEN large"));
+        }
+    }
+
+    /// The replies to writes normally wait until the event loop has served all ready clients.
+    @Test
+    void masterServesABurstOfWritesWithLongReplies() throws IOException {
+        try (var master = start(256, "--io-threads", "1").awaitServer("secret");
+                var replica = start(256, "--replicaof", master.host(), "6379", "--masterauth", "secret");
+                var writer = master.client("secret");
+                var sockets = new Sockets(master.host(), 6379)) {
+            assertEquals(":60000", writer.ask("SETRANGE large 59999 x"));
+            Await.until("the replica follows", () -> writer.ask("WAIT 1 100").equals(":1"));
+            var readers = logIn(sockets, 2_000);
+
+            Docker.output("pause", master.id());
+            for (var reader : readers) {
+                reader.getOutputStream().write(Sockets.latin("INCR count\r\nGET large\r\n"));
+            }
+            Docker.output("unpause", master.id());
+
+            readers.forEach(FullContainerTest::awaitReplyOrEnd);
+            assertEquals("$2000", writer.ask("GET count"));
+            assertEquals(0, writer.info("evicted_clients"));
+            replica.assertRuns();
+        }
+    }
+
+    private static List<Socket> logIn(Sockets sockets, int count) throws IOException {
+        var clients = new ArrayList<Socket>();
+        for (int i = 0; i < count; i++) {
+            var client = sockets.open();
+            client.setSoTimeout(60_000);
+            Sockets.ask(client, "AUTH", "secret");
+            clients.add(client);
+        }
+        return clients;
+    }
+
+    private static void awaitReplyOrEnd(Socket client) {
+        try {
+            var _ = client.getInputStream().read();
+        } catch (IOException closed) {
+            // The node may close clients for lack of memory.
         }
     }
 

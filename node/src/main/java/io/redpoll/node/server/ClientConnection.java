@@ -93,6 +93,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private final ReplyQueue replies;
     private final ClientOutput output;
     private final DeferredReplies deferred = DeferredReplies.ofCurrentLoop();
+    private final ClosedConnections closed;
 
     private final boolean isPlain;
     private final Runnable flush = this::flush;
@@ -155,7 +156,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private boolean counted;
     private boolean isGone;
 
-    /// Whether [#close()] was called. From another thread, that only submits a task, which may wait for long.
+    /// Whether [#close()] was called.
     private volatile boolean isCloseRequested;
 
     // These tasks are queued only once, because they would pile up for all clients while the event loop is busy.
@@ -169,6 +170,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private @Nullable Consumer<Channel> successor;
 
     /// @param user the user of the connection: the default one, unless a certificate has named another
+    /// @param closed shared by all connections of the channel's event loop
     ClientConnection(
             Channel channel,
             User user,
@@ -176,7 +178,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             ServerLimits limits,
             Sessions sessions,
             ReplyGate gate,
-            Runner runner) {
+            Runner runner,
+            ClosedConnections closed) {
         this.time = time;
         this.channel = channel;
         this.limits = limits;
@@ -185,6 +188,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         this.isPlain = channel.pipeline().get(SslHandler.class) == null;
         this.replies = new ReplyQueue(channel, this::sentReplies);
         this.runner = runner;
+        this.closed = closed;
         this.session = new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), time.nowNs());
         this.output = new ClientOutput(channel, session, time, limits, sessions, gate, replies);
         session.countIn(sessions.budget());
@@ -286,6 +290,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
+        closed.releaseAll();
         var received = (ByteBuf) message;
         if (postponed != null) {
             channel.config().setAutoRead(false);
@@ -306,9 +311,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 && !session.isClosing()
                 && (bytesReceived > readBytes || !SurplusConnections.isHandshake(received))) {
             reject(TOO_MANY); // no limit applies to it, so it gets only one try
-        }
-        if (isCloseRequested) {
-            close(); // no limit applies to its buffer any more
         }
         if (session.isClosing() || closesAfterCommand) {
             received.release();
@@ -332,9 +334,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         isTurnOpen = !isPlain;
         if (input.get() != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
             sessions.budget().buffersGrew(session, readBytes);
-            if (isCloseRequested) {
-                runOrPostpone(this::release); // thousands of other clients may be read before the channel is inactive
-            }
         }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
         if (isPlain && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
@@ -498,6 +497,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         ((HandoffEventLoop) channel.eventLoop()).takeBack();
     }
 
+    private void runTask(Runnable task) {
+        closed.releaseAll();
+        runOrPostpone(task);
+    }
+
     private void runOrPostpone(Runnable task) {
         if (postponed == null) {
             task.run();
@@ -550,12 +554,11 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         session.reply().shrink();
-        if (!isDeferred) {
+        if (!deferred.tryReserve(session.reply())) {
+            flush();
+        } else if (!isDeferred) {
             isDeferred = true;
             deferred.add(this, (SingleThreadEventLoop) channel.eventLoop());
-        }
-        if (session.reply().size() > ClientOutput.UNCOUNTED_REPLY_BYTES_MAX) {
-            sessions.budget().buffersGrew(session, session.reply().capacity());
         }
     }
 
@@ -680,7 +683,18 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        runOrPostpone(this::release);
+        runTask(this::release);
+    }
+
+    /// Frees all that the client holds, without waiting until the channel is inactive: see [ClosedConnections].
+    void releaseAfterClose() {
+        runGuarded(() -> {
+            close();
+            channel.unsafe().close(channel.voidPromise()); // the handler for TLS may keep unsent bytes for 3 s
+            if (!running) {
+                runOrPostpone(this::release);
+            }
+        });
     }
 
     private void release() {
@@ -758,12 +772,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void execute(Runnable task) {
-        channel.eventLoop().execute(() -> runOrPostpone(task));
+        channel.eventLoop().execute(() -> runTask(task));
     }
 
     @Override
     public Future<?> schedule(Runnable task, long delayMs) {
-        return channel.eventLoop().schedule(() -> runOrPostpone(task), delayMs, TimeUnit.MILLISECONDS);
+        return channel.eventLoop().schedule(() -> runTask(task), delayMs, TimeUnit.MILLISECONDS);
     }
 
     /// Always runs as a separate task, because the caller may be processing another client's requests.
@@ -773,6 +787,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void resumeNow() {
+        closed.releaseAll();
         if (postponed != null) {
             return; // the task that has handed off the loop resumes afterwards
         }
@@ -874,14 +889,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void close() {
-        if (isCloseRequested && !channel.eventLoop().inEventLoop()) {
+        if (!isCloseRequested) {
+            isCloseRequested = true;
+            closed.add(this);
+        } else if (!channel.eventLoop().inEventLoop()) {
             return; // each call would queue a task
         }
-        isCloseRequested = true;
         SocketBuffers.close(channel);
         if (channel.eventLoop().inEventLoop() && !running) {
             session.closing();
-            // At once, because the loop may serve thousands of other clients before it releases this one.
+            // At once, because the command of another client may need this memory.
             input.release();
             replies.close();
         }

@@ -15,11 +15,15 @@ final class DeferredReplies {
 
     private static final int REUSED_BYTES_MAX = 16 * 1024;
 
+    /// The limit for the long replies of one turn. Further ones are sent at once.
+    private static final int LONG_REPLIES_BYTES_MAX = 1 << 20;
+
     private static final ThreadLocal<DeferredReplies> OF_LOOP = ThreadLocal.withInitial(DeferredReplies::new);
 
     private final List<ClientConnection> waiting = new ArrayList<>();
     private final List<ReusedBuffer> buffers = new ArrayList<>();
     private final Runnable sendAll = this::sendAll;
+    private int longRepliesBytes;
 
     private DeferredReplies() {}
 
@@ -36,6 +40,18 @@ final class DeferredReplies {
         return buffers.get(index).lend(allocator);
     }
 
+    /// Returns false if these replies must not wait, because too many bytes are waiting already.
+    boolean tryReserve(RespWriter replies) {
+        if (replies.size() <= ClientOutput.UNCOUNTED_REPLY_BYTES_MAX) {
+            return true;
+        }
+        if (replies.capacity() > LONG_REPLIES_BYTES_MAX - longRepliesBytes) {
+            return false;
+        }
+        longRepliesBytes += replies.capacity();
+        return true;
+    }
+
     void add(ClientConnection connection, SingleThreadEventLoop loop) {
         if (waiting.isEmpty()) {
             loop.executeAfterEventLoopIteration(sendAll);
@@ -48,5 +64,6 @@ final class DeferredReplies {
             waiting.get(i).flushDeferred();
         }
         waiting.clear();
+        longRepliesBytes = 0;
     }
 }

@@ -49,6 +49,7 @@ public final class RespServer implements AutoCloseable {
     private final Supplier<Runner> runners;
     private final EventLoopGroup loops;
     private final Map<EventLoop, Runner> runnerOfLoop = new ConcurrentHashMap<>();
+    private final Map<EventLoop, ClosedConnections> closedOfLoop = new ConcurrentHashMap<>();
     private final Set<EventLoop> loopsWithQueuedRelease = ConcurrentHashMap.newKeySet();
     private final EventLoopGroup acceptor;
     private final Listeners listeners;
@@ -234,8 +235,10 @@ public final class RespServer implements AutoCloseable {
 
     private void serve(Channel channel, User user) {
         var runner = runnerOfLoop.computeIfAbsent(channel.eventLoop(), loop -> runners.get());
+        var closed = closedOfLoop.computeIfAbsent(channel.eventLoop(), loop -> new ClosedConnections());
         channel.pipeline()
-                .addLast(new ClientConnection(channel, user, MonotonicClock.SYSTEM, limits, sessions, gate, runner));
+                .addLast(new ClientConnection(
+                        channel, user, MonotonicClock.SYSTEM, limits, sessions, gate, runner, closed));
     }
 
     private void keepAlive(Channel channel) {

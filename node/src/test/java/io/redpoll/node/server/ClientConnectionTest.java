@@ -54,6 +54,7 @@ class ClientConnectionTest {
 
     private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
     private final Sessions sessions = new Sessions();
+    private final ClosedConnections closed = new ClosedConnections();
     private final List<Session> ran = new ArrayList<>();
 
     private boolean isFaulty;
@@ -109,7 +110,7 @@ class ClientConnectionTest {
         channel.config().setAllocator(allocator);
         channel.pipeline()
                 .addLast(new ClientConnection(
-                        channel, User.UNRESTRICTED, () -> elapsedNs, limits, sessions, ReplyGate.OPEN, runner));
+                        channel, User.UNRESTRICTED, () -> elapsedNs, limits, sessions, ReplyGate.OPEN, runner, closed));
         channel.pipeline().fireChannelActive();
         return channel;
     }
@@ -133,6 +134,32 @@ class ClientConnectionTest {
         channel.pipeline().fireChannelRead(request());
 
         assertEquals(1, ran.size());
+    }
+
+    /// Like the handler for TLS, this one delays the end of the channel.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void closedClientIsReleasedBeforeTheNextOneIsServed(boolean isServedByTask) {
+        var first = connect(ServerLimits.DEFAULT, new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void close(ChannelHandlerContext context, ChannelPromise promise) {}
+        });
+        var second = connect(ServerLimits.DEFAULT);
+        first.writeInbound(request());
+        second.writeInbound(request());
+        var reply = ran.getFirst().reply();
+        reply.bulk("x".repeat(100_000));
+        ran.getFirst().connection().close();
+
+        if (isServedByTask) {
+            ran.getLast().connection().execute(() -> {});
+            second.runPendingTasks();
+        } else {
+            second.writeInbound(request());
+        }
+
+        assertEquals(0, reply.capacity());
+        assertFalse(first.isOpen());
     }
 
     @Test
@@ -361,7 +388,14 @@ class ClientConnectionTest {
 
         var queued = loop.submit(() -> {
             var connection = new ClientConnection(
-                    channel, User.UNRESTRICTED, () -> 0, ServerLimits.DEFAULT, sessions, ReplyGate.OPEN, runner);
+                    channel,
+                    User.UNRESTRICTED,
+                    () -> 0,
+                    ServerLimits.DEFAULT,
+                    sessions,
+                    ReplyGate.OPEN,
+                    runner,
+                    closed);
             for (int i = 0; i < 100; i++) {
                 connection.careSoon();
                 connection.closeAfterCommand();
