@@ -401,8 +401,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             sessions.budget().buffersGrew(session, queueCapacity() - queueBefore);
         }
         session.reply().shrink(); // only the size of replies that wait is checked
-        int replyBytes = session.reply().size();
-        if (!awaitsTask || replyBytes == 0 || replyBytes > ClientOutput.UNCOUNTED_REPLY_BYTES_MAX) {
+        if (!awaitsTask || session.reply().size() == 0 || !output.hasOnlyShortReplies()) {
             flushOrDefer();
         }
     }
@@ -554,7 +553,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         session.reply().shrink();
-        if (!deferred.tryReserve(session.reply())) {
+        if (!output.hasOnlyShortReplies()
+                && !deferred.tryReserve(session.reply().capacity())) {
             flush();
         } else if (!isDeferred) {
             isDeferred = true;

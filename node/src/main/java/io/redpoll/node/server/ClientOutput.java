@@ -5,6 +5,7 @@ import io.netty.channel.Channel;
 import io.redpoll.node.command.ReplyGate;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
+import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.time.MonotonicClock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -22,7 +23,7 @@ final class ClientOutput {
     private static final long UNREAD_BYTES_MAX = 32 * 1024 * 1024;
 
     /// Shorter replies fill the kernel's buffers so slowly that the periodic check of the clients' memory is enough.
-    static final int UNCOUNTED_REPLY_BYTES_MAX = 2048;
+    private static final int UNCOUNTED_REPLY_BYTES_MAX = 2048;
 
     /// The limit for unprocessed and unread data of a client that has not authenticated; as in Redis.
     private static final int UNAUTHENTICATED_UNREAD_BYTES_MAX = 1024;
@@ -66,11 +67,17 @@ final class ClientOutput {
             return false;
         }
         checkLimit();
-        sessions.budget().buffersGrew(session, session.reply().size());
+        sessions.budget().buffersGrew(session, session.reply().capacity());
         if (!channel.isOpen()) {
             session.reply().release();
         }
         return true;
+    }
+
+    /// Whether the session's buffer may wait without being counted. A skipped reply may have enlarged it.
+    boolean hasOnlyShortReplies() {
+        return session.reply().size() <= UNCOUNTED_REPLY_BYTES_MAX
+                && session.reply().capacity() <= RespWriter.INITIAL_BYTES;
     }
 
     /// Sends the replies in the session's buffer.

@@ -40,15 +40,12 @@ final class DeferredReplies {
         return buffers.get(index).lend(allocator);
     }
 
-    /// Returns false if these replies must not wait, because too many bytes are waiting already.
-    boolean tryReserve(RespWriter replies) {
-        if (replies.size() <= ClientOutput.UNCOUNTED_REPLY_BYTES_MAX) {
-            return true;
-        }
-        if (replies.capacity() > LONG_REPLIES_BYTES_MAX - longRepliesBytes) {
+    /// Returns false if a buffer with long replies must not wait, because too many are waiting already.
+    boolean tryReserve(int capacity) {
+        if (capacity > LONG_REPLIES_BYTES_MAX - longRepliesBytes) {
             return false;
         }
-        longRepliesBytes += replies.capacity();
+        longRepliesBytes += capacity;
         return true;
     }
 

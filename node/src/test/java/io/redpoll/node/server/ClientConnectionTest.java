@@ -59,6 +59,7 @@ class ClientConnectionTest {
 
     private boolean isFaulty;
     private boolean closesInCommand;
+    private int skippedBytes;
     private @Nullable Waiting holdsBack;
 
     private final Runner runner = new Runner() {
@@ -73,6 +74,10 @@ class ClientConnectionTest {
             }
             ran.add(session);
             elapsedNs += commandNs;
+            if (skippedBytes > 0) {
+                session.reply().reserve(skippedBytes);
+                session.reply().ok();
+            }
             if (closesInCommand) {
                 session.connection().close();
             }
@@ -377,6 +382,48 @@ class ClientConnectionTest {
     private static void care(EmbeddedChannel channel) {
         channel.pipeline().get(ClientConnection.class).care();
         channel.runPendingTasks();
+    }
+
+    /// A skipped reply leaves a large buffer with few bytes.
+    @Test
+    void buffersThatWaitForTheEndOfATurnAreLimited() {
+        var gate = new ReplyGate() {
+            @Override
+            public @Nullable Condition condition(Session session) {
+                return null;
+            }
+
+            @Override
+            public boolean followsStream(Session session) {
+                return true;
+            }
+        };
+        skippedBytes = 14_000;
+        var loops = new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
+        var loop = (SingleThreadEventLoop) loops.next();
+
+        var waitingBytes = loop.submit(() -> {
+            for (int i = 0; i < 300; i++) {
+                var channel = new LocalChannel();
+                loop.register(channel);
+                channel.pipeline()
+                        .addLast(new ClientConnection(
+                                channel,
+                                User.UNRESTRICTED,
+                                () -> 0,
+                                ServerLimits.DEFAULT,
+                                sessions,
+                                gate,
+                                runner,
+                                closed))
+                        .fireChannelRead(request());
+            }
+            loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            return ran.stream().mapToInt(session -> session.reply().capacity()).sum();
+        });
+
+        int bytes = waitingBytes.syncUninterruptibly().getNow();
+        assertTrue(bytes > 0 && bytes <= 1 << 20, bytes + " bytes");
     }
 
     @Test
