@@ -14,6 +14,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -28,6 +31,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.FileUtils;
+import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
 
@@ -46,6 +50,9 @@ final class FollowerAdmission {
     private static final int TERM_BYTES = 1200;
 
     private static final int REPLACED_ENTRY_BYTES = 40;
+
+    /// How often a request that waits for the log checks whether the member still runs.
+    private static final long CHECK_MS = 200;
 
     private final RaftServer server;
     private final Supplier<ControlState> state;
@@ -93,7 +100,7 @@ final class FollowerAdmission {
             positions.admit(request.getPreviousLog());
         }
         if (request.getEntriesCount() == 0) {
-            return server.appendEntries(request);
+            return appendAndWait(request);
         }
         checkEntries(request);
         if (!hasChargedLog) {
@@ -104,7 +111,7 @@ final class FollowerAdmission {
         if (!hasRoomFor(request.getEntriesList(), replacedCount)) {
             if (request.hasPreviousLog()) {
                 // The leader repeats the request, and sends no heartbeats meanwhile.
-                server.appendEntries(request.toBuilder().clearEntries().build());
+                appendAndWait(request.toBuilder().clearEntries().build());
             }
             throw new IOException("this sentinel gets more entries than its heap can hold");
         }
@@ -122,12 +129,35 @@ final class FollowerAdmission {
     /// Ratis keeps the lists of members even if it cannot write their entries.
     private AppendEntriesReplyProto appendOrChargeMembers(AppendEntriesRequestProto request) throws IOException {
         try {
-            return server.appendEntries(request);
+            return appendAndWait(request);
         } catch (IOException | RuntimeException failed) {
             request.getEntriesList().stream()
                     .filter(LogEntryProto::hasConfigurationEntry)
                     .forEach(entry -> memberLists.add(entry.getSerializedSize()));
             throw failed;
+        }
+    }
+
+    /// If its thread for the log fails, Ratis stops the member, and neither reports that nor completes the request. It
+    /// fails at the next entry after a snapshot that ends before the log does.
+    private AppendEntriesReplyProto appendAndWait(AppendEntriesRequestProto request) throws IOException {
+        var member = division();
+        var reply = server.appendEntriesAsync(request);
+        while (true) {
+            try {
+                return reply.get(CHECK_MS, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException pending) {
+                if (!member.getInfo().isAlive()) {
+                    var failure = new IOException("the Raft member has stopped", pending);
+                    member.getStateMachine().event().notifyLogFailed(failure, null);
+                    throw failure;
+                }
+            } catch (ExecutionException failed) {
+                throw IOUtils.toIOException(failed);
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                throw IOUtils.toInterruptedIOException("the sentinel is stopping", stopping);
+            }
         }
     }
 

@@ -180,7 +180,7 @@ class ForgedMessagesTest {
         var real = member.group.division().getRaftServer();
         var follower = admission((RaftServer) Proxy.newProxyInstance(
                 RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, (_, method, arguments) -> {
-                    if (method.getName().equals("appendEntries")) {
+                    if (method.getName().equals("appendEntriesAsync")) {
                         throw new IOException("the log is broken");
                     }
                     return method.invoke(real, arguments);
@@ -278,6 +278,26 @@ class ForgedMessagesTest {
 
         member.group.suspend();
         member.group.resume();
+
+        var machine = (ControlMachine) member.group.division().getStateMachine();
+        Await.until("it is applied", () -> machine.state().sentinels().size() == 1);
+    }
+
+    @Test
+    void memberRecoversFromASnapshotThatEndsBeforeItsLog() throws Exception {
+        for (int i = 0; i <= 11; i++) {
+            append(i, change(GroupClient.noChange()), -1);
+        }
+        install(UUID.randomUUID().toString(), new byte[0]);
+        var next = request(12, change(ControlEntry.newBuilder().setJoin(SentinelEntry.getDefaultInstance())), 12);
+
+        Await.until("it takes the next entry", () -> {
+            try {
+                return forger.appendEntries(next).getServerReply().getSuccess();
+            } catch (IOException restarting) {
+                return false;
+            }
+        });
 
         var machine = (ControlMachine) member.group.division().getStateMachine();
         Await.until("it is applied", () -> machine.state().sentinels().size() == 1);
