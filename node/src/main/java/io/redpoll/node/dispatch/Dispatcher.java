@@ -24,6 +24,7 @@ import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.resp.Requests;
+import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,9 @@ public final class Dispatcher implements Runner {
     /// The argument limit for commands that cannot move to a worker thread. CLUSTER ADDSLOTS needs one argument per
     /// slot.
     private static final int ARGUMENTS_OF_STAYING_MAX = 20_000;
+
+    /// Errors in the commands of another server are only logged, and no limit applies to all those of a transaction.
+    private static final int LOGGED_ERROR_BYTES_MAX = 256;
 
     /// How long to wait before checking again for a newer cluster map, for the end of a MIGRATE, or for memory.
     private static final long ROUTE_RETRY_MS = 2;
@@ -188,7 +192,6 @@ public final class Dispatcher implements Runner {
     /// Frees the heap memory that was allocated for a command with very many keys.
     void forgetKeys() {
         router.positions().clear();
-        access.forgetSources();
     }
 
     /// Makes this dispatcher wait for locks without a time limit. For a thread that serves no other client.
@@ -383,7 +386,9 @@ public final class Dispatcher implements Runner {
         session.reply().truncate(mark);
         var transaction = session.transaction();
         if (transaction == null || !transaction.isOpen() || executing) {
-            session.reply().error(error.wire());
+            var text = error.wire();
+            boolean isCut = session.ignoresResults() && text.length > LOGGED_ERROR_BYTES_MAX;
+            session.reply().error(isCut ? Arrays.copyOf(text, LOGGED_ERROR_BYTES_MAX) : text);
         } else if (command.name.equals("exec")) {
             // As in Redis: an EXEC that is refused ends the transaction (server.c, rejectCommand).
             watchedKeys.discard(session);

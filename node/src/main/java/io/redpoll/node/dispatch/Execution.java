@@ -199,6 +199,9 @@ final class Execution implements KeyChangeListener {
             failure = errorOf(command, e);
         } finally {
             isReplyLost = session.endReply(mark);
+            if (call.count() > Dispatcher.ARGUMENTS_ON_LOOP_MAX) {
+                access.forgetSources();
+            }
         }
         hasRun = true; // even if the commands that it ran were refused
         if (command.isAboutData()) {

@@ -95,6 +95,26 @@ class RetainedHeapTest {
         }
     }
 
+    /// CLIENT ID keeps the transaction on the event loop.
+    @Test
+    void eventLoopKeepsNoSourcesOfItsLastCommand(@TempDir Path directory) throws Exception {
+        int sources = 600_000;
+        var bitop = "*" + (3 + sources) + "\r\n$5\r\nBITOP\r\n$2\r\nOR\r\n" + "$1\r\nk\r\n".repeat(1 + sources);
+        try (var node = new NodeProcess(directory);
+                var client = new RespClient(node.port)) {
+            long before = unchargedBytes(node, client);
+
+            client.ask("MULTI");
+            client.ask("CLIENT ID");
+            client.sendRaw(bitop.getBytes(StandardCharsets.US_ASCII));
+            assertEquals("+QUEUED", client.read());
+            assertTrue(client.ask("EXEC").endsWith(", :0]"));
+
+            long excess = unchargedBytes(node, client) - before;
+            assertTrue(excess < ALLOWANCE_BYTES, excess + " bytes");
+        }
+    }
+
     private void run(Load load, NodeProcess node) throws IOException {
         for (int i = 0; i < load.connections; i++) {
             var client = new RespClient(node.port);

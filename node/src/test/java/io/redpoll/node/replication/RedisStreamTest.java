@@ -8,6 +8,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
+import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -46,6 +47,16 @@ class RedisStreamTest {
                 command("SET text x") + command("LPUSH text 1") + command("MODULE.CMD text") + command("INCR number"));
         awaitReply("$1", "GET number");
         assertEquals("$x", ours.ask("GET text"));
+    }
+
+    /// Together, the errors are longer than a buffer can be.
+    @Test
+    @Rotates
+    void longErrorsOfATransactionAreNotKept() throws IOException {
+        var failing = command("EVAL return{err=(('x'):rep(1000)):rep(1000)} 0");
+        var link = master.nextLink().sendEmptyFile();
+        link.send(command("MULTI") + failing.repeat(2_200) + command("INCR last") + command("EXEC"));
+        awaitReply("$1", "GET last");
     }
 
     /// Redis before version 5 sent the script itself instead of its changes; before version 7, relative times.
