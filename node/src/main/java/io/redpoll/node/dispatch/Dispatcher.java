@@ -233,11 +233,12 @@ public final class Dispatcher implements Runner {
         int count = requests.count();
         prepare(session, requests, count);
         invalidator.beginBatch(session);
+        int wakeUps = pauses.wakeUps();
         int done = 0;
         timer.begin();
         batchBeganNs = timer.sinceNs();
         try {
-            while (done < count && mayGoOn(session, done) && step(session, requests, done)) {
+            while (done < count && mayGoOn(session, done) && step(session, requests, done, wakeUps)) {
                 done++;
             }
             serveReady();
@@ -281,7 +282,9 @@ public final class Dispatcher implements Runner {
     }
 
     /// Runs one request; false if it must be tried again later.
-    private boolean step(Session session, Requests requests, int request) {
+    ///
+    /// @param wakeUps the result of [Pauses#wakeUps()] when the batch began
+    private boolean step(Session session, Requests requests, int request, int wakeUps) {
         var command = commands[request];
         if (!handoff.prepare(session, command)) {
             return false;
@@ -318,7 +321,7 @@ public final class Dispatcher implements Runner {
                 held.release();
                 invalidator.endCommand();
                 if (e == Route.LATER) {
-                    pauses.await(session, held.takeRefusedSlot());
+                    pauses.await(session, held.takeRefusedSlot(), wakeUps);
                 } else {
                     awaitRoute(session);
                 }

@@ -49,6 +49,9 @@ public final class Pauses {
     private final AtomicInteger wokenLockWaiters = new AtomicInteger();
     private volatile long lockWaiterWokenNs = System.nanoTime();
 
+    /// See [#wakeUps()].
+    private final AtomicInteger wakeUps = new AtomicInteger();
+
     private long clientPauseBeganNs;
     /// The duration of the current CLIENT PAUSE; 0 if there is none.
     private long clientPauseMs;
@@ -60,11 +63,18 @@ public final class Pauses {
         this.ended = ended;
     }
 
+    /// A number that changes whenever a reason to wait may have ended.
+    int wakeUps() {
+        return wakeUps.get();
+    }
+
     /// Blocks the session until [#end(int)]. It then continues with the request that was not run.
     ///
     /// @param slot the slot that a worker thread had locked, if that is why the request was not run; otherwise
     ///     [Frame#NO_SLOT]
-    synchronized void await(Session session, int slot) {
+    /// @param wakeUpsBefore the result of [#wakeUps()] before the request was checked. If it has changed, the
+    ///     session tries again at once, because it may have missed its wake-up.
+    synchronized void await(Session session, int slot, int wakeUpsBefore) {
         forget(session);
         waiting.put(session, slot);
         if (slot != Frame.NO_SLOT) {
@@ -81,8 +91,9 @@ public final class Pauses {
                 return slot == Frame.NO_SLOT && state.is(BY_CLIENT | BY_HAND_OVER);
             }
         });
-        if (!state.is(ALL)) {
-            wakeAll();
+        if (wakeUps.get() != wakeUpsBefore || !state.is(ALL)) {
+            wake(session, slot);
+            waiting.remove(session);
         } else if (slot != Frame.NO_SLOT) {
             wakeUnless(this::isHeld); // it may have been released meanwhile
         }
@@ -161,6 +172,7 @@ public final class Pauses {
 
     /// Called when a slow command has ended: wakes the clients that waited for its slots, so that they try again.
     void lookAgain() {
+        wakeUps.incrementAndGet();
         wakeUnless(this::isHeld);
     }
 
@@ -185,6 +197,7 @@ public final class Pauses {
 
     /// Lets all paused clients try again.
     void wakeAll() {
+        wakeUps.incrementAndGet();
         wakeUnless(_ -> false);
     }
 
@@ -193,18 +206,17 @@ public final class Pauses {
         for (var entries = waiting.entrySet().iterator(); entries.hasNext(); ) {
             var entry = entries.next();
             if (!isHeld.test(entry.getValue())) {
-                var session = entry.getKey();
-                if (entry.getValue() == Frame.NO_SLOT) {
-                    session.connection().execute(session::wake);
-                } else {
-                    wakeLockWaiter(session);
-                }
+                wake(entry.getKey(), entry.getValue());
                 entries.remove();
             }
         }
     }
 
-    private void wakeLockWaiter(Session session) {
+    private void wake(Session session, int slot) {
+        if (slot == Frame.NO_SLOT) {
+            session.connection().execute(session::wake);
+            return;
+        }
         lockWaiterWokenNs = System.nanoTime();
         wokenLockWaiters.incrementAndGet();
         lockWaiters.decrementAndGet();

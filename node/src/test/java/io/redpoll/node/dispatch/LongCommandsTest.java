@@ -54,8 +54,8 @@ class LongCommandsTest {
         workers.lock(2);
         var waitsForOne = client();
         var waitsForOther = client();
-        pauses.await(waitsForOne, 1);
-        pauses.await(waitsForOther, 2);
+        pauses.await(waitsForOne, 1, pauses.wakeUps());
+        pauses.await(waitsForOther, 2, pauses.wakeUps());
         workers.unlock(1);
         one.end();
         assertFalse(waitsForOne.isWaiting());
@@ -70,7 +70,8 @@ class LongCommandsTest {
     void nobodyWaitsForASlotThatIsFree() {
         scripts.begin(false);
         var client = client();
-        new Pauses(state, new SlotLocks(), () -> {}).await(client, 1);
+        var pauses = new Pauses(state, new SlotLocks(), () -> {});
+        pauses.await(client, 1, pauses.wakeUps());
         assertFalse(client.isWaiting());
     }
 
