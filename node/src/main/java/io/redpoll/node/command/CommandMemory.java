@@ -29,9 +29,12 @@ public final class CommandMemory {
     /// A write's arguments are copied to the value, to its record, and to the journal.
     private static final int COPIES_OF_A_WRITE = 3;
 
+    /// A record or a command of a snapshot must fit into a buffer of 2 GiB, even with two more copies of its key.
+    private static final long RECORD_BYTES_MAX = 1536L << 20;
+
     /// A key is copied without a reservation when it expires, is evicted or loses an element.
     private static final long KEY_BYTES_MAX =
-            MemoryCeiling.LIMIT_BYTES > 0 ? MemoryCeiling.LIMIT_BYTES / 256 : Long.MAX_VALUE;
+            Math.min(128 << 20, MemoryCeiling.LIMIT_BYTES > 0 ? MemoryCeiling.LIMIT_BYTES / 256 : Long.MAX_VALUE);
 
     private static final int RETRIES = 200;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -69,12 +72,22 @@ public final class CommandMemory {
         reserveHeap(overhead);
         if (call.command().isWrite) {
             long bytes = requestBytes > 0 ? requestBytes : call.bytesFrom(0);
+            requireShortRecord(bytes);
             if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.mustRun()) {
                 requireShortKeys();
             }
             reserve(call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : (COPIES_OF_A_WRITE - 1) * bytes);
         } else if (!call.command().has(Flag.FAST)) {
             MemoryCeiling.poll();
+        }
+    }
+
+    /// Checks that the journal or a snapshot can hold this many bytes of arguments as one record.
+    ///
+    /// @throws CommandException if it cannot
+    public void requireShortRecord(long bytes) {
+        if (bytes > RECORD_BYTES_MAX && !call.mustRun()) {
+            throw CommandException.NEEDS_TOO_MUCH;
         }
     }
 

@@ -172,9 +172,7 @@ final class CommandJournaller {
     /// Frees the source before a group with a SELECT is copied, so that at most two copies exist at a time.
     private long appendAndClear(int db, int slot, int commands, RespWriter source) {
         if (!grouping && db > Frame.DB_MAX) {
-            beginGroup();
-            appendAndClear(db, slot, commands, source);
-            return endGroup();
+            return inGroup(() -> appendAndClear(db, slot, commands, source));
         }
         long position = append(db, slot, commands, source.address(), source.size());
         source.clear();
@@ -183,9 +181,7 @@ final class CommandJournaller {
 
     private long append(int db, int slot, int commands, long address, int length) {
         if (!grouping && db > Frame.DB_MAX) {
-            beginGroup();
-            append(db, slot, commands, address, length);
-            return endGroup();
+            return inGroup(() -> append(db, slot, commands, address, length));
         }
         if (!grouping) {
             return journal.append(db, slot, commands > 1 ? Frame.TRANSACTION : 0, address, length);
@@ -209,6 +205,18 @@ final class CommandJournaller {
         }
         groupCount += commands;
         return 0;
+    }
+
+    /// Ends the group after a failure, too, because later records would be lost in it.
+    private long inGroup(Runnable appending) {
+        long position;
+        beginGroup();
+        try {
+            appending.run();
+        } finally {
+            position = endGroup();
+        }
+        return position;
     }
 
     /// Keeps room for the journal's copy of the group, which later commands or other clients could take otherwise.

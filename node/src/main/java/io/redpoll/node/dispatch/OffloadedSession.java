@@ -92,6 +92,7 @@ public final class OffloadedSession {
         session.readonly(client.isReadonly());
         session.asking(client.isAsking());
         session.noTouch(client.isNoTouch());
+        session.reply().truncate(0); // a command that failed because of a bug may have left its reply
         session.reply().protocol(client.protocol());
         session.writtenPosition(0);
         dispatcher.origin(origin);

@@ -30,6 +30,7 @@ final class JournalledElements {
 
     /// Begins the next element; the caller then writes its words.
     RespWriter next(Slice element) {
+        call.memory().requireShortRecord((long) call.record().size() + key.length() + element.length());
         reserve(element);
         if (written % ELEMENTS_MAX == 0) {
             var record = call.journalAs(2 + words * Math.min(ELEMENTS_MAX, count - written));

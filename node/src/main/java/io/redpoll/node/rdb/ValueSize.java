@@ -34,6 +34,10 @@ public final class ValueSize implements RdbSink {
     private long bytes;
 
     private int entryWordsMax;
+    private long elementBytesMax;
+
+    /// The length of the name of the current group or producer.
+    private long ownerBytes;
 
     public ValueSize(EncodingConfig limits) {
         listElementBytes = PACKED_BYTES + CHUNK_BYTES / limits.listNodeEntriesMax();
@@ -53,6 +57,15 @@ public final class ValueSize implements RdbSink {
         return entryWordsMax;
     }
 
+    /// The most bytes of several strings that one command must carry together, such as a field and its value.
+    public long elementBytesMax() {
+        return elementBytesMax;
+    }
+
+    private void noteElement(long elementBytes) {
+        elementBytesMax = Math.max(elementBytesMax, elementBytes);
+    }
+
     @Override
     public void string(Slice value) {
         stringBytes = value.length();
@@ -61,6 +74,7 @@ public final class ValueSize implements RdbSink {
     @Override
     public void field(Slice field, Slice value, long expiresAtMs) {
         member(field);
+        noteElement((long) field.length() + value.length());
         bytes += value.length() + (expiresAtMs == Strings.NO_EXPIRY ? 0 : Long.BYTES);
     }
 
@@ -83,10 +97,12 @@ public final class ValueSize implements RdbSink {
     @Override
     public void entry(StreamId id, IntFunction<Slice> words, int pairs) {
         entryWordsMax = Math.max(entryWordsMax, 2 * pairs);
-        bytes += streamEntryBytes;
+        long wordBytes = 0;
         for (int i = 0; i < 2 * pairs; i++) {
-            bytes += PACKED_BYTES + words.apply(i).length();
+            wordBytes += PACKED_BYTES + words.apply(i).length();
         }
+        noteElement(wordBytes);
+        bytes += streamEntryBytes + wordBytes;
     }
 
     @Override
@@ -94,21 +110,25 @@ public final class ValueSize implements RdbSink {
 
     @Override
     public void producer(Slice name) {
+        ownerBytes = name.length();
         bytes += name.length();
     }
 
     @Override
     public void producerId(Slice id, StreamId entry) {
+        noteElement(ownerBytes + id.length());
         bytes += 2L * STREAM_BLOCK_BYTES + id.length();
     }
 
     @Override
     public void group(Slice name, StreamId delivered, long read) {
+        ownerBytes = name.length();
         bytes += STREAM_BLOCK_BYTES + name.length();
     }
 
     @Override
     public void consumer(Slice name, long seenMs, long activeMs) {
+        noteElement(ownerBytes + name.length());
         bytes += STREAM_BLOCK_BYTES + name.length();
     }
 

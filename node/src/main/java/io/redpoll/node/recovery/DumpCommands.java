@@ -208,6 +208,7 @@ public final class DumpCommands implements Family {
     }
 
     private static void reserveValue(Call call, ValueSize size, Slice payload) {
+        call.memory().requireShortRecord(size.elementBytesMax());
         call.expectBytes(size.bytes());
         if (!call.mustRun() && !call.control().isBelowCeiling(size.bytes())) {
             throw CommandException.OUT_OF_MEMORY;

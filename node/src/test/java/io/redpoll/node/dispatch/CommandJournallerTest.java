@@ -22,6 +22,7 @@ import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,12 +47,33 @@ class CommandJournallerTest {
     }
 
     private Call set(String value) {
+        return call("set", Slice.of("k"), Slice.of(value));
+    }
+
+    private Call call(String name, Slice... arguments) {
         var session = new ManualLoop().client(dispatch).session;
-        Slice[] words = {Slice.of("SET"), Slice.of("k"), Slice.of(value)};
-        var command = Objects.requireNonNull(table.find("set"));
+        var words =
+                Stream.concat(Stream.of(Slice.of(name)), Stream.of(arguments)).toArray(Slice[]::new);
+        var command = Objects.requireNonNull(table.find(name));
         var call = dispatch.dispatcher().newCall(session, command);
         call.begin(session, command, words, words.length);
         return call;
+    }
+
+    /// A record can repeat the key. The check needs only the lengths of the arguments.
+    @ParameterizedTest
+    @CsvSource({"512, 1", "1, 1000"})
+    void writeIsRefusedIfItsRecordMayNotFitIntoABuffer(int keyMebibytes, int valueMebibytes) {
+        var key = new Slice().point(0, keyMebibytes << 20);
+        var value = new Slice().point(0, valueMebibytes << 20);
+        var memory = call("mset", key, value, Slice.of("k"), value).memory();
+        try {
+            assertEquals(
+                    CommandException.NEEDS_TOO_MUCH,
+                    assertThrows(CommandException.class, () -> memory.reserveForArguments(0)));
+        } finally {
+            memory.release();
+        }
     }
 
     /// The record of a transaction or script has to fit into one buffer.

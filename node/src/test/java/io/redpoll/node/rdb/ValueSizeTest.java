@@ -4,10 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.store.StreamId;
+import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;
 import java.lang.foreign.Arena;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,6 +21,28 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ValueSizeTest {
     /// The key and the root of the value.
     private static final int FIXED_BYTES = 8 << 10;
+
+    @Test
+    void stringsOfOneCommandCountTogether() {
+        var longest = new Slice().point(0, Slice.VALUE_BYTES_MAX);
+        List<Consumer<ValueSize>> elements = List.of(
+                size -> size.field(longest, longest, Strings.NO_EXPIRY),
+                size -> size.entry(StreamId.MAX, _ -> longest, 1),
+                size -> {
+                    size.group(longest, StreamId.MIN, 0);
+                    size.consumer(longest, 0, 0);
+                },
+                size -> {
+                    size.producer(longest);
+                    size.producerId(longest, StreamId.MAX);
+                });
+
+        for (var element : elements) {
+            var size = new ValueSize(EncodingConfig.DEFAULT);
+            element.accept(size);
+            assertTrue(size.elementBytesMax() >= 2L * longest.length());
+        }
+    }
 
     /// The ids are far from each other, and the long texts just miss a size class.
     @ParameterizedTest
