@@ -166,6 +166,9 @@ public final class Session {
     }
 
     private void checkReply(long bytes) {
+        if (bytes > BufferTooLongException.BYTES_MAX && !mayEndReply) {
+            dropAllOutput();
+        }
         if (!isReplyRefused && !takesReply(bytes)) {
             if (mayEndReply) {
                 throw CommandException.REPLY_ABOVE_LIMIT;
@@ -177,6 +180,18 @@ public final class Session {
             // then all output is dropped, because the connection is being closed.
             reply.truncate(replyStart);
         }
+    }
+
+    /// Makes room in a full buffer, so that a write or a transaction does not fail half-way.
+    private void dropAllOutput() {
+        isReplyRefused = true;
+        replyStart = NO_COMMAND;
+        outputRefusals++;
+        var receiving = ofCaller();
+        if (receiving == this) {
+            closing();
+        }
+        receiving.connection.close();
     }
 
     private final class ReplyCheck implements RespWriter.GrowthCheck {
@@ -210,7 +225,7 @@ public final class Session {
 
     private boolean takesReply(long bytes) {
         if (bytes > BufferTooLongException.BYTES_MAX) {
-            return mayEndReply || replyStart == NO_COMMAND; // the writer refuses it
+            return true; // the writer refuses it
         }
         var receiving = ofCaller();
         boolean takes = receiving.connection.takesReply(bytes)

@@ -364,6 +364,9 @@ final class TransactionDispatcher {
                     session.reply().truncate(mark); // the client is closed, but all its commands must run
                 }
             }
+            if (session.outputRefusals() != refusals && session.isOffloaded()) {
+                session.ofClient().connection().close(); // it is still open if only the process had no room
+            }
         } finally {
             timer.leave(entered, call);
             long position = recorder.endGroup();

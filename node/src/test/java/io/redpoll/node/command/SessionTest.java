@@ -1,14 +1,23 @@
 package io.redpoll.node.command;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class SessionTest {
     private static final byte[] ELEMENT = new byte[1 << 20];
@@ -42,6 +51,25 @@ class SessionTest {
         assertTrue(session.endReply(mark));
         assertTrue(session.isClosing());
         assertEquals(5, reply.size());
+        reply.clear();
+    }
+
+    /// The earlier replies of a transaction can leave no room for the reply of a write. A sparse file holds them here.
+    @Test
+    void writeCanFinishItsReplyInAFullBuffer(@TempDir Path directory) throws IOException {
+        var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+        var session = new Session(1, new DiscardingConnection("here"), reply, 0);
+        try (var file = FileChannel.open(directory.resolve("replies"), CREATE, READ, WRITE)) {
+            var replies = file.map(FileChannel.MapMode.READ_WRITE, 0, BufferTooLongException.BYTES_MAX);
+            reply.append(Unpooled.wrappedBuffer(replies).writerIndex(BufferTooLongException.BYTES_MAX - 100));
+        }
+        int mark = reply.size();
+        session.beginReply(false, mark);
+
+        reply.bulk(new byte[1000]);
+
+        assertTrue(session.endReply(mark));
+        assertTrue(session.isClosing());
         reply.clear();
     }
 

@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.cluster.ServingState;
@@ -193,6 +194,19 @@ class AdmissionTest {
         dispatch.pauses().end(ServingState.PAUSED);
         loop.turn();
         assertTrue(client.ask(way.lines().getLast()).endsWith("OK"), "it is sent again, as the connection does");
+    }
+
+    @Test
+    void clientIsClosedIfAWorkerDropsTheRepliesOfItsTransaction() {
+        var client = begin(dispatch(new ServingState(false, TwoNodes.SELF)));
+        client.ask("SETRANGE {k} 4000000 x");
+        client.allowWorkers();
+        client.refuseLargeReplies();
+
+        Stream.of("MULTI", "GET {k}", "SET {k} new", "EXEC").forEach(client::ask);
+        var reply = client.awaitReply();
+
+        assertFalse(client.isOpen(), () -> "the reply to EXEC is " + reply);
     }
 
     @ParameterizedTest

@@ -22,7 +22,11 @@ final class ManualLoop {
     private final Queue<Runnable> scheduled = new ConcurrentLinkedQueue<>();
 
     Client client(DispatchContext dispatch) {
-        return new Client(dispatch.dispatcher());
+        return client(dispatch.dispatcher());
+    }
+
+    Client client(Dispatcher dispatcher) {
+        return new Client(dispatcher);
     }
 
     int pendingTasks() {
@@ -52,10 +56,11 @@ final class ManualLoop {
         private final Dispatcher dispatcher;
         private final RespWriter reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         final Session session = new Session(1, this, reply, 0);
-        private boolean isOpen = true;
+        private volatile boolean isOpen = true;
         private boolean mayHandOff;
         private boolean hasHandedOff;
         private boolean mayUseWorkers;
+        private volatile boolean takesLargeReplies = true;
 
         private Client(Dispatcher dispatcher) {
             super("here");
@@ -100,6 +105,16 @@ final class ManualLoop {
         @Override
         public boolean sharesThread() {
             return mayUseWorkers;
+        }
+
+        /// Refuses large replies but stays open, as when the process has no room for them.
+        void refuseLargeReplies() {
+            takesLargeReplies = false;
+        }
+
+        @Override
+        public boolean takesReply(long bytes) {
+            return takesLargeReplies;
         }
 
         /// Lets its commands hand off the loop. No other thread runs it meanwhile.
