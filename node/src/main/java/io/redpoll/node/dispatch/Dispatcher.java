@@ -14,6 +14,7 @@ import io.redpoll.node.command.HttpRequestGuard;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.Runner;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.command.TurnLimit;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
@@ -90,6 +91,7 @@ public final class Dispatcher implements Runner {
     private final TransactionDispatcher transactions;
     private final Router router;
     private final MemoryBackPressure memory;
+    private final TurnLimit turnLimit = new TurnLimit();
 
     private @Nullable Call current;
 
@@ -286,6 +288,9 @@ public final class Dispatcher implements Runner {
     /// @param wakeUps the result of [Pauses#wakeUps()] when the batch began
     private boolean step(Session session, Requests requests, int request, int wakeUps) {
         var command = commands[request];
+        if (hasTurnLimit(session, command) && turnLimit.holdsBack(session, command)) {
+            return false;
+        }
         if (!handoff.prepare(session, command)) {
             return false;
         }
@@ -350,6 +355,13 @@ public final class Dispatcher implements Runner {
         return true;
     }
 
+    /// Commands on data need no such limit, because they leave the event loop if they are slow.
+    private static boolean hasTurnLimit(Session session, Command command) {
+        return !command.isAboutData()
+                && !command.has(Flag.FAST)
+                && session.connection().sharesThread();
+    }
+
     private static void awaitRoute(Session session) {
         session.await(() -> {});
         if (session.caller() == Caller.CLIENT && !session.isOffloaded()) { // others try again by themselves
@@ -406,7 +418,11 @@ public final class Dispatcher implements Runner {
     private void count(
             Session session, Command command, Call call, Requests requests, int request, int mark, boolean failed) {
         long bytes = requests.end(request) - requests.start(request);
+        long beganNs = timer.sinceNs();
         timer.ran(command, call, bytes, session.reply().size() - mark, failed);
+        if (hasTurnLimit(session, command)) {
+            turnLimit.count(command, timer.sinceNs() - beganNs);
+        }
     }
 
     /// Called when a blocked command of this event loop has replied.

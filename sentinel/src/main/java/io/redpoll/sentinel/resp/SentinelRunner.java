@@ -15,6 +15,7 @@ import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.Runner;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.command.TurnLimit;
 import io.redpoll.node.dispatch.Admission;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.security.AuditLog;
@@ -51,6 +52,7 @@ final class SentinelRunner implements Runner, DispatchControl {
 
     private final Clock clock;
     private final AuditLog audit;
+    private final TurnLimit turnLimit = new TurnLimit();
     private @Nullable Call call;
     private long nowMs;
 
@@ -64,21 +66,28 @@ final class SentinelRunner implements Runner, DispatchControl {
     public int run(Session session, Requests requests) {
         nowMs = clock.nowMs();
         long beganNs = System.nanoTime();
+        long lastNs = beganNs;
         int done = 0;
         while (done < requests.count() && !session.isWaiting() && !session.isClosing()) {
-            run(session, requests, done);
+            var command = finder.find(requests, done);
+            if (turnLimit.holdsBack(session, command)) {
+                break;
+            }
+            run(session, command, requests, done);
             done++;
-            if (session.reply().size() > BATCH_REPLY_BYTES_MAX || System.nanoTime() - beganNs > BATCH_NS_MAX) {
+            long endedNs = System.nanoTime();
+            turnLimit.count(command, endedNs - lastNs);
+            lastNs = endedNs;
+            if (session.reply().size() > BATCH_REPLY_BYTES_MAX || endedNs - beganNs > BATCH_NS_MAX) {
                 break;
             }
         }
         return done;
     }
 
-    private void run(Session session, Requests requests, int request) {
+    private void run(Session session, Command command, Requests requests, int request) {
         var reply = session.reply();
         int mark = reply.size();
-        var command = finder.find(requests, request);
         session.runs(command);
         var next = begin(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.refuse(next.at(0), session)) {

@@ -1,0 +1,45 @@
+package io.redpoll.node.command;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Limits the time that the calls of one command take in a turn of an event loop. A turn serves every client that has
+/// sent something, so it would take minutes if thousands of them sent CLIENT LIST. Calls above the limit wait for a
+/// later turn, and other commands run meanwhile. One for each event loop; safe for any thread.
+public final class TurnLimit {
+    private static final long TURN_NS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /// Shorter calls take about a second together, even if 10,000 clients send them.
+    private static final long UNCOUNTED_NS_MAX = TimeUnit.MICROSECONDS.toNanos(100);
+
+    private static final long RETRY_MS = 1;
+
+    /// The time of each command since its calls last had to wait.
+    private final Map<Command, AtomicLong> usedNs = new ConcurrentHashMap<>();
+
+    /// Makes the session wait for a later turn if the command has used up its time.
+    ///
+    /// @return whether the session waits; it then continues with the same request
+    public boolean holdsBack(Session session, Command command) {
+        var used = usedNs.get(command);
+        if (used == null || used.get() <= TURN_NS_MAX) {
+            return false;
+        }
+        session.await(() -> {});
+        Runnable retry = () -> {
+            usedNs.remove(command, used); // only the first session of a turn starts a new count
+            session.wake();
+        };
+        session.connection().schedule(retry, RETRY_MS);
+        return true;
+    }
+
+    /// Counts a call that has ended.
+    public void count(Command command, long elapsedNs) {
+        if (elapsedNs > UNCOUNTED_NS_MAX) {
+            usedNs.computeIfAbsent(command, _ -> new AtomicLong()).addAndGet(elapsedNs);
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package io.redpoll.node.dispatch;
+
+import static io.redpoll.node.command.Command.runs;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Command;
+import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Group;
+import io.redpoll.node.config.JournalConfig;
+import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.journal.Journal;
+import io.redpoll.node.memory.Slab;
+import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.store.Keyspace;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class TurnLimitTest {
+    private final Slab slab = new Slab(1L << 34);
+    private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
+    private final DispatchContext dispatch = DispatchContexts.of(
+            new ServingState(false, TwoNodes.SELF),
+            keyspace,
+            new Journal(JournalConfig.defaults(Path.of("."))),
+            slab,
+            Clock.SYSTEM);
+    private final ManualLoop loop = new ManualLoop();
+
+    @AfterEach
+    void close() {
+        dispatch.close();
+        keyspace.close();
+    }
+
+    @Test
+    void floodOfOneCommandIsSpreadOverTurnsAndDelaysNoOtherCommand() {
+        dispatch.commands(CommandTable.of(new Reports()));
+        var dispatcher = dispatch.dispatcher();
+        var flood = Stream.generate(() -> client(dispatcher)).limit(20).toList();
+
+        flood.forEach(client -> client.ask("LONGREPORT"));
+
+        var waiting =
+                flood.stream().filter(client -> client.session.isWaiting()).toList();
+        assertTrue(waiting.size() >= 14, waiting.size() + " clients wait");
+        assertEquals("+OK", client(dispatcher).ask("SHORTREPORT"));
+        loop.turnLater();
+        assertFalse(waiting.getFirst().session.isWaiting());
+        assertEquals("+OK", waiting.getFirst().ask("LONGREPORT"), "it is sent again, as the connection does");
+    }
+
+    private ManualLoop.Client client(Dispatcher dispatcher) {
+        var client = loop.client(dispatcher);
+        client.allowWorkers();
+        return client;
+    }
+
+    private static final class Reports implements Family {
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command longReport = runs("longreport")
+                .does("Keeps its thread for 10 ms.")
+                .since("1.0.0", "O(1)")
+                .by(this::longReport);
+
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command shortReport = runs("shortreport")
+                .does("Replies at once.")
+                .since("1.0.0", "O(1)")
+                .by(call -> call.reply().ok());
+
+        @Override
+        public Group group() {
+            return Group.SERVER;
+        }
+
+        void longReport(Call call) {
+            long beganNs = System.nanoTime();
+            while (System.nanoTime() - beganNs < TimeUnit.MILLISECONDS.toNanos(10)) {
+                Thread.onSpinWait();
+            }
+            call.reply().ok();
+        }
+    }
+}
