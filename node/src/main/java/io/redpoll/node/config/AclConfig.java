@@ -1,6 +1,8 @@
 package io.redpoll.node.config;
 
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /// Settings of users and their permissions.
@@ -37,6 +39,7 @@ public record AclConfig(
         config.note(USER, users);
     }
 
+    /// Sorts the users by name, so that a start with thousands of them finds duplicates quickly.
     private static final class Users implements ValueType<List<List<String>>> {
         @Override
         public List<List<String>> parse(List<String> words) throws ConfigException {
@@ -49,13 +52,15 @@ public record AclConfig(
         @Override
         public List<List<String>> add(List<List<String>> before, List<String> words, boolean isFirst)
                 throws ConfigException {
-            var all = new ArrayList<>(before);
-            all.addAll(parse(words));
-            if (before.stream().anyMatch(user -> user.getFirst().equals(words.getFirst()))) {
+            var user = parse(words).getFirst();
+            int found = Collections.binarySearch(before, user, Comparator.comparing(List::getFirst));
+            if (found >= 0) {
                 throw new ConfigException("Duplicate user '" + words.getFirst()
                         + "' found. A user can only be defined once in config files");
             }
-            return List.copyOf(all);
+            var all = new ArrayList<>(before);
+            all.add(-found - 1, user);
+            return Collections.unmodifiableList(all);
         }
 
         @Override

@@ -14,6 +14,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -63,14 +64,31 @@ public final class SentinelRewrite {
         EDITED
     }
 
+    /// Comparable, so that hash tables stay fast if a client chooses names with equal hash codes.
+    private record Key(List<String> words) implements Comparable<Key> {
+        static Key of(String... words) {
+            return new Key(List.of(words));
+        }
+
+        /// The name of the user or master, if the line is about one.
+        String name() {
+            return words.getLast();
+        }
+
+        @Override
+        public int compareTo(Key other) {
+            return Arrays.compare(words.toArray(String[]::new), other.words.toArray(String[]::new));
+        }
+    }
+
     private final @Nullable Path path;
-    private final Set<List<String>> setElsewhere;
+    private final Set<Key> setElsewhere;
 
     /// The checksums that were in the file at the start.
     private final Set<String> checksumsAtStart;
 
     /// The values for each key that must be written, a list of words for each line.
-    private final Map<List<String>, List<List<String>>> wanted = new LinkedHashMap<>();
+    private final Map<Key, List<List<String>>> wanted = new LinkedHashMap<>();
 
     /// The masters whose lines must be removed, except for those in [#wanted].
     private final Set<String> removed = new HashSet<>();
@@ -78,7 +96,7 @@ public final class SentinelRewrite {
     private final Map<String, List<String>> checksumsByMaster = new LinkedHashMap<>();
 
     /// The keys that the file had when it was last read, and those that were then to be written.
-    private final Set<List<String>> keysInFile = new HashSet<>();
+    private final Set<Key> keysInFile = new HashSet<>();
 
     /// The length of the lines about each master.
     private final Map<String, Long> charsByMaster = new HashMap<>();
@@ -100,7 +118,7 @@ public final class SentinelRewrite {
         setElsewhere = lines.lines().stream()
                 .filter(line -> !lines.isInMainFile(line))
                 .map(line -> key(line.words()))
-                .collect(Collectors.toUnmodifiableSet());
+                .collect(Collectors.toSet());
         checksumsAtStart = path == null ? Set.of() : checksums(path);
     }
 
@@ -149,7 +167,7 @@ public final class SentinelRewrite {
     }
 
     private boolean isSetElsewhere(String directive, String master) {
-        return setElsewhere.contains(List.of(SENTINEL, directive, master));
+        return setElsewhere.contains(Key.of(SENTINEL, directive, master));
     }
 
     private static String checksum(String master, String directive, String value) {
@@ -165,13 +183,14 @@ public final class SentinelRewrite {
         setLines(key, values.isEmpty() ? List.of() : List.of(values));
     }
 
-    synchronized void setLines(List<String> key, List<List<String>> lines) {
+    synchronized void setLines(List<String> words, List<List<String>> lines) {
+        var key = new Key(words);
         if (setElsewhere.contains(key)) {
             return;
         }
         var former = wanted.put(key, lines);
         if (lines.isEmpty() && !lines.equals(former)) {
-            countRemoval(key.getLast());
+            countRemoval(key.name());
         }
     }
 
@@ -181,7 +200,7 @@ public final class SentinelRewrite {
         if (removalsBytes > REMOVALS_BYTES_MAX) {
             removalsBytes = 0;
             wanted.entrySet().removeIf(line -> line.getValue().isEmpty() && !keysInFile.contains(line.getKey()));
-            removed.retainAll(keysInFile.stream().map(List::getLast).collect(Collectors.toSet()));
+            removed.retainAll(keysInFile.stream().map(Key::name).collect(Collectors.toSet()));
         }
     }
 
@@ -253,7 +272,7 @@ public final class SentinelRewrite {
 
     /// Keeps the present lines until the group has found something, because they are hints for finding it.
     private @Nullable List<List<String>> orPresent(String directive, String master, List<List<String>> lines) {
-        return lines.isEmpty() ? wanted.get(List.of(SENTINEL, directive, master)) : lines;
+        return lines.isEmpty() ? wanted.get(Key.of(SENTINEL, directive, master)) : lines;
     }
 
     /// Returns false if the lines of a master do not fit.
@@ -340,9 +359,9 @@ public final class SentinelRewrite {
             keysInFile.add(key);
             var values = missing.remove(key);
             if (values != null) {
-                boolean isSame = values.equals(List.of(words.subList(key.size(), words.size())));
+                boolean isSame = values.equals(List.of(words.subList(key.words().size(), words.size())));
                 after.addAll(isSame ? List.of(line) : lines(key, values));
-            } else if (!wanted.containsKey(key) && removed.stream().noneMatch(master -> isAbout(key, master))) {
+            } else if (!wanted.containsKey(key) && !(removed.contains(key.name()) && isAbout(key, key.name()))) {
                 after.add(line);
             }
         }
@@ -355,33 +374,34 @@ public final class SentinelRewrite {
         return after;
     }
 
-    private static List<String> lines(List<String> key, List<List<String>> values) {
+    private static List<String> lines(Key key, List<List<String>> values) {
         return values.stream()
-                .map(words -> Stream.concat(key.stream(), words.stream())
+                .map(words -> Stream.concat(key.words().stream(), words.stream())
                         .map(ConfigWords::quoteIfNeeded)
                         .collect(Collectors.joining(" ")))
                 .toList();
     }
 
-    private static List<String> key(List<String> words) {
+    private static Key key(List<String> words) {
         var name = Ascii.toLowerCase(words.getFirst());
         if (name.equals("user") && words.size() > 1) {
             // An environment variable has the name and the rules in one word.
-            return List.of(name, words.get(1).split(" ", 2)[0]);
+            return Key.of(name, words.get(1).split(" ", 2)[0]);
         }
         if (!name.equals(SENTINEL) || words.size() == 1) {
-            return List.of(name);
+            return Key.of(name);
         }
         var directive = Ascii.toLowerCase(words.get(1)).replace("known-slave", "known-replica");
         return words.size() < 4 || OF_NO_MASTER.contains(directive)
-                ? List.of(name, directive)
-                : List.of(name, directive, words.get(2));
+                ? Key.of(name, directive)
+                : Key.of(name, directive, words.get(2));
     }
 
-    private static boolean isAbout(List<String> key, String master) {
-        return key.size() == 3
-                && key.getLast().equals(master)
-                && Script.of(key.get(1)).isEmpty()
-                && !key.get(1).equals("rename-command");
+    private static boolean isAbout(Key key, String master) {
+        var words = key.words();
+        return words.size() == 3
+                && key.name().equals(master)
+                && Script.of(words.get(1)).isEmpty()
+                && !words.get(1).equals("rename-command");
     }
 }

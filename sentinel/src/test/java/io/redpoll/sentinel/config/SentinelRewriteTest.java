@@ -19,7 +19,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class SentinelRewriteTest {
@@ -68,6 +70,25 @@ class SentinelRewriteTest {
         Files.write(path, forgotten, StandardOpenOption.APPEND);
         file.write();
         assertEquals(List.of("port 1", forgotten.getFirst(), forgotten.getLast()), Files.readAllLines(path));
+    }
+
+    /// `Aa` and `BB` have the same hash code. A linear search among these names would take minutes.
+    @Test
+    @Timeout(30)
+    void namesWithEqualHashCodesAreWritten() throws Exception {
+        var names = List.of("u".repeat(200));
+        for (int i = 0; i < 15; i++) {
+            names = names.stream()
+                    .flatMap(name -> Stream.of(name + "Aa", name + "BB"))
+                    .toList();
+        }
+        var path = Files.createFile(directory.resolve("sentinel.conf"));
+        var file = new SentinelRewrite(ConfigLines.of(List.of(path.toString())));
+
+        names.forEach(name -> file.set(List.of("user", name), List.of("on")));
+        file.write();
+
+        assertEquals(names.size(), Files.readAllLines(path).size());
     }
 
     @Test
