@@ -19,6 +19,10 @@ public final class Streams {
     /// and for counters that grow.
     private static final long CHUNK_BYTES_MAX = Listpack.BYTES_MAX - 1024L;
 
+    /// The most entries in a chunk, whatever is configured or loaded. A search for an id walks through its chunk, and
+    /// the replay of one XREADGROUP searches for each entry that was read.
+    private static final int CHUNK_ENTRIES_MAX = 1000;
+
     /// An entry that is too large for a chunk gets one of its own, which is never copied.
     private static final long ENTRY_BYTES_MAX = Slice.VALUE_BYTES_MAX - 1024;
 
@@ -259,11 +263,16 @@ public final class Streams {
         long entriesMax = limits.streamNodeEntriesMax();
         return (bytesMax > 0 && Listpack.bytes(chunk) + Math.max(textBytes, pairs) >= bytesMax)
                 || !fits(textBytes, pairs)
-                || (entriesMax > 0 && StreamChunk.live(chunk) + StreamChunk.deleted(chunk) >= entriesMax);
+                || (entriesMax > 0 && entriesInChunk() >= entriesMax);
     }
 
     private boolean fits(long textBytes, int pairs) {
-        return Listpack.bytes(chunk) + entryBytes(textBytes, pairs) <= CHUNK_BYTES_MAX;
+        return Listpack.bytes(chunk) + entryBytes(textBytes, pairs) <= CHUNK_BYTES_MAX
+                && entriesInChunk() < CHUNK_ENTRIES_MAX;
+    }
+
+    private long entriesInChunk() {
+        return StreamChunk.live(chunk) + StreamChunk.deleted(chunk);
     }
 
     private void addChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {

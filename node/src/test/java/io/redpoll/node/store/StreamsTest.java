@@ -474,6 +474,18 @@ class StreamsTest {
         store.limits("stream-node-max-bytes", bytesMax, "stream-node-max-entries", entriesMax);
     }
 
+    @Test
+    void chunkHasAThousandEntriesAtMost() {
+        limits(0, 0);
+
+        for (int i = 1; i <= 2001; i++) {
+            append("s", new StreamId(1, i), "f", "v");
+        }
+
+        assertTrue(streams.claim(Slice.of("s")));
+        assertEquals(3, streams.content().chunks());
+    }
+
     /// The counts of a chunk change their width at 128. One of these sizes puts it at the end of its size class.
     @Test
     void deletionKeepsTheBlockOfAChunk() {
