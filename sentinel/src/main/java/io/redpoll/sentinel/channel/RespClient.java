@@ -10,8 +10,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// A connection to a node's port for clients, for the few commands that a sentinel needs. Used by one thread; it
 /// blocks.
@@ -141,14 +144,20 @@ public final class RespClient implements AutoCloseable {
         }
     }
 
-    /// Pauses after some bytes. A virtual thread keeps its carrier as long as the socket has data, so a few
-    /// servers that never pause would stop all virtual threads. Yielding does not prevent that.
+    /// Limits the rate of all connections together to about 1.6 MB/s. A virtual thread keeps its carrier as long as the
+    /// socket has data, so servers that never pause would stop all virtual threads. Yielding does not prevent that.
     private static final class Throttled extends InputStream {
-        private static final int BYTES_PER_PAUSE = 8 << 10;
-        private static final int PAUSE_MS = 10;
+        private static final long NS_PER_BYTE = 600;
+
+        /// What a read costs besides its bytes, which matters with tiny TLS records.
+        private static final int READ_BYTES = 32;
+
+        private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(50);
+
+        /// The time at which the rate allows all bytes that were read so far.
+        private static final AtomicLong DUE_NS = new AtomicLong(System.nanoTime() - BURST_NS);
 
         private final InputStream socket;
-        private int bytesSincePause;
 
         Throttled(InputStream socket) {
             this.socket = socket;
@@ -161,17 +170,16 @@ public final class RespClient implements AutoCloseable {
 
         @Override
         public int read(byte[] into, int offset, int length) throws IOException {
-            if (bytesSincePause >= BYTES_PER_PAUSE) {
-                bytesSincePause = 0;
-                try {
-                    Thread.sleep(PAUSE_MS);
-                } catch (InterruptedException closing) {
-                    Thread.currentThread().interrupt();
-                    throw new InterruptedIOException();
-                }
-            }
             int count = socket.read(into, offset, length);
-            bytesSincePause += count;
+            long costNs = NS_PER_BYTE * (READ_BYTES + count);
+            long nowNs = System.nanoTime();
+            long dueNs = DUE_NS.updateAndGet(before -> nowNs + Math.max(before - nowNs, -BURST_NS) + costNs);
+            try {
+                Thread.sleep(Duration.ofNanos(Math.max(0, dueNs - nowNs))); // always notices an interrupt
+            } catch (InterruptedException closing) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException();
+            }
             return count;
         }
     }

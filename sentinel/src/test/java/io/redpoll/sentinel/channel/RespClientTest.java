@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class RespClientTest {
@@ -27,6 +28,25 @@ class RespClientTest {
             assertEquals(List.of(text, "", "", ":1"), client.next());
             assertEquals(List.of(text, "", "", ":1"), client.next());
         }
+    }
+
+    /// A limit for each connection would not keep hundreds of them from occupying all carrier threads.
+    @Test
+    void connectionsShareOneRateLimit() throws IOException {
+        long beganNs = System.nanoTime();
+        try (var tls = new TlsContext();
+                var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+            for (int i = 0; i < 200; i++) {
+                try (var client = new RespClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
+                        var connection = server.accept()) {
+                    connection.getOutputStream().write(RespClient.encoded("x".repeat(8_000)));
+                    client.next();
+                }
+            }
+        }
+
+        long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
+        assertTrue(elapsedMs >= 900, "1.6 MB were read in " + elapsedMs + " ms");
     }
 
     @Test
