@@ -207,16 +207,16 @@ final class CommandJournaller {
         return 0;
     }
 
-    /// Ends the group after a failure, too, because later records would be lost in it.
+    /// Discards the group after a failure, because later records would be lost in it.
     private long inGroup(Runnable appending) {
-        long position;
         beginGroup();
         try {
             appending.run();
+            return endGroup();
         } finally {
-            position = endGroup();
+            grouping = false;
+            group.clear();
         }
-        return position;
     }
 
     /// Keeps room for the journal's copy of the group, which later commands or other clients could take otherwise.

@@ -19,6 +19,7 @@ import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Strings;
+import io.redpoll.proto.bytes.BufferTooLongException;
 import io.redpoll.proto.bytes.Slice;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -74,6 +75,21 @@ class CommandJournallerTest {
         } finally {
             memory.release();
         }
+    }
+
+    /// A record in such a database begins with SELECT, so this one does not fit. Its bytes are never read.
+    @Test
+    void failedRecordInAHighDatabaseLeavesNothingBehind() {
+        journal.activate();
+        var recorder = new CommandJournaller(journal);
+        long end = journal.end();
+
+        assertThrows(
+                BufferTooLongException.class,
+                () -> recorder.record(set("v"), 256, 1, 1, BufferTooLongException.BYTES_MAX));
+
+        assertEquals(end, journal.end());
+        assertTrue(recorder.record(set("v"), 0, 1, 0, 0) > end);
     }
 
     /// The record of a transaction or script has to fit into one buffer.
