@@ -2,6 +2,7 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Sessions;
+import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
@@ -11,10 +12,17 @@ import io.redpoll.node.pubsub.KeyChangeListeners;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.pubsub.Tracking;
 import io.redpoll.node.store.Keyspace;
+import java.nio.file.Path;
 
 /// Creates [DispatchContext]s for tests, in which no client listens for changes of keys.
 public final class DispatchContexts {
     private DispatchContexts() {}
+
+    /// Like [#of], for a master outside a cluster, with the system's clock.
+    static DispatchContext standalone(Keyspace keyspace, Slab slab) {
+        var journal = new Journal(JournalConfig.defaults(Path.of(".")));
+        return of(new ServingState(false, TwoNodes.SELF), keyspace, journal, slab, Clock.SYSTEM);
+    }
 
     /// Creates a context that has no commands yet.
     public static DispatchContext of(ServingState state, Keyspace keyspace, Journal journal, Slab slab, Clock clock) {

@@ -10,13 +10,10 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
-import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.Keyspace;
-import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -25,12 +22,7 @@ import org.junit.jupiter.api.Test;
 class PausesTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
-    private final DispatchContext dispatch = DispatchContexts.of(
-            new ServingState(false, TwoNodes.SELF),
-            keyspace,
-            new Journal(JournalConfig.defaults(Path.of("."))),
-            slab,
-            Clock.SYSTEM);
+    private final DispatchContext dispatch = DispatchContexts.standalone(keyspace, slab);
     private final LongCommands.Running unrelated = dispatch.longCommands().begin(false);
 
     @AfterEach

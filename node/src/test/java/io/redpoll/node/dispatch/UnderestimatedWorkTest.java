@@ -9,13 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.Unpooled;
-import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
-import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.NodeDirectives;
 import io.redpoll.node.config.RdbVersion;
@@ -33,7 +31,6 @@ import io.redpoll.node.family.StreamInfoCommands;
 import io.redpoll.node.family.StreamPendingCommands;
 import io.redpoll.node.family.StreamReadCommands;
 import io.redpoll.node.family.StringCommands;
-import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.recovery.DumpCommands;
@@ -48,7 +45,6 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespCommands;
 import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,12 +66,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class UnderestimatedWorkTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
-    private final DispatchContext dispatch = DispatchContexts.of(
-            new ServingState(false, TwoNodes.SELF),
-            keyspace,
-            new Journal(JournalConfig.defaults(Path.of("."))),
-            slab,
-            Clock.SYSTEM);
+    private final DispatchContext dispatch = DispatchContexts.standalone(keyspace, slab);
     private final ManualLoop loop = new ManualLoop();
 
     /// For each call of SLOW and each value of a snapshot, whether other threads knew at its end that they must not

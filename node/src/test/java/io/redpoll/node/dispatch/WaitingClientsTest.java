@@ -6,14 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.PendingOutcome;
-import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.ListCommands;
@@ -21,7 +19,6 @@ import io.redpoll.node.family.StreamCommands;
 import io.redpoll.node.family.StreamGroupCommands;
 import io.redpoll.node.family.StreamReadCommands;
 import io.redpoll.node.family.StringCommands;
-import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.Keyspace;
@@ -32,7 +29,6 @@ import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespCommands;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,12 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WaitingClientsTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
-    private final DispatchContext dispatch = DispatchContexts.of(
-            new ServingState(false, TwoNodes.SELF),
-            keyspace,
-            new Journal(JournalConfig.defaults(Path.of("."))),
-            slab,
-            Clock.SYSTEM);
+    private final DispatchContext dispatch = DispatchContexts.standalone(keyspace, slab);
     private final ManualLoop loop = new ManualLoop();
 
     private final CompletableFuture<Boolean> isServing = new CompletableFuture<>();
