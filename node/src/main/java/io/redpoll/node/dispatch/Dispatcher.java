@@ -355,9 +355,9 @@ public final class Dispatcher implements Runner {
         return true;
     }
 
-    /// Commands on data need no such limit, because they leave the event loop if they are slow.
+    /// Commands on data leave the event loop if they are slow. EXEC may not, because it can contain any command.
     private static boolean hasTurnLimit(Session session, Command command) {
-        return !command.isAboutData()
+        return (!command.isAboutData() || command.group() == Group.TRANSACTIONS)
                 && !command.has(Flag.FAST)
                 && session.connection().sharesThread();
     }

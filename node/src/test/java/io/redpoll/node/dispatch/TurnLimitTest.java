@@ -5,19 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
-import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.Keyspace;
-import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -26,12 +22,7 @@ import org.junit.jupiter.api.Test;
 class TurnLimitTest {
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
-    private final DispatchContext dispatch = DispatchContexts.of(
-            new ServingState(false, TwoNodes.SELF),
-            keyspace,
-            new Journal(JournalConfig.defaults(Path.of("."))),
-            slab,
-            Clock.SYSTEM);
+    private final DispatchContext dispatch = DispatchContexts.standalone(keyspace, slab);
     private final ManualLoop loop = new ManualLoop();
 
     @AfterEach
@@ -55,6 +46,20 @@ class TurnLimitTest {
         loop.turnLater();
         assertFalse(waiting.getFirst().session.isWaiting());
         assertEquals("+OK", waiting.getFirst().ask("LONGREPORT"), "it is sent again, as the connection does");
+    }
+
+    @Test
+    void floodOfTransactionsIsSpreadOverTurns() {
+        dispatch.commands(CommandTable.of(new Reports(), new TransactionCommands()));
+        var dispatcher = dispatch.dispatcher();
+        var flood = Stream.generate(() -> client(dispatcher)).limit(20).toList();
+        flood.forEach(client -> Stream.of("MULTI", "LONGREPORT").forEach(client::ask));
+
+        flood.forEach(client -> client.ask("EXEC"));
+
+        long waiting =
+                flood.stream().filter(client -> client.session.isWaiting()).count();
+        assertTrue(waiting >= 14, waiting + " clients wait");
     }
 
     private ManualLoop.Client client(Dispatcher dispatcher) {
