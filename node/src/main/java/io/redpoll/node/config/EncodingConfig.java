@@ -36,7 +36,7 @@ public record EncodingConfig(
 
     /// The most fields or members in a listpack, whatever is configured. Filling one takes quadratic time, which a
     /// start or a replica would also spend on values that were tables when the limit was raised.
-    public static final int LISTPACK_ELEMENTS_MAX = 10_000;
+    private static final int LISTPACK_ELEMENTS_MAX = 10_000;
 
     /// The same for an intset, whose insertions are faster.
     private static final int INTSET_MEMBERS_MAX = 65_536;

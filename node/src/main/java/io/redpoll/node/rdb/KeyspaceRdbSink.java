@@ -21,7 +21,6 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     private final Access access;
     private final boolean keepsChunks;
-    private final NameFilter names = new NameFilter();
     private Slice key = new Slice();
     private long expiresAtMs = Strings.NO_EXPIRY;
     private int claimed = Type.NONE;
@@ -80,7 +79,6 @@ public final class KeyspaceRdbSink implements RdbSink {
             return false;
         }
         claimed = type;
-        names.clear();
         access.keys().makeRoom(key);
         return true;
     }
@@ -97,7 +95,7 @@ public final class KeyspaceRdbSink implements RdbSink {
         if (isFirst(Type.HASH)) {
             access.hashes().claim(key);
         }
-        access.hashes().load(field, value, names.add(field));
+        access.hashes().put(field, value);
         if (fieldExpiresAtMs != Strings.NO_EXPIRY) {
             access.hashes().expireAt(field, fieldExpiresAtMs);
         }
@@ -109,7 +107,7 @@ public final class KeyspaceRdbSink implements RdbSink {
         if (isFirst(Type.SET)) {
             access.sets().claim(key);
         }
-        access.sets().load(member, names.add(member));
+        access.sets().add(member);
     }
 
     @Override
@@ -127,7 +125,7 @@ public final class KeyspaceRdbSink implements RdbSink {
         if (isFirst(Type.SORTED_SET)) {
             access.sortedSets().claim(key);
         }
-        access.sortedSets().load(member, score, names.add(member));
+        access.sortedSets().load(member, score);
     }
 
     @Override

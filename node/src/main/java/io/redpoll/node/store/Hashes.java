@@ -46,6 +46,7 @@ public final class Hashes {
     private final SplittableRandom random = new SplittableRandom();
     private final ListpackText fieldText = new ListpackText();
     private final ListpackText valueText = new ListpackText();
+    private final ListpackSearch search = new ListpackSearch(2);
     private final Slice field = new Slice();
     private final Slice value = new Slice();
     private final ElementIterator elements = new ElementIterator();
@@ -122,6 +123,7 @@ public final class Hashes {
         hides = false;
         isRead = false;
         living = null;
+        search.reset();
         if (found == 0) {
             return false;
         }
@@ -202,7 +204,7 @@ public final class Hashes {
     }
 
     private long packedField(Slice name) {
-        return Listpack.find(Listpack.first(packed()), name, 2);
+        return search.find(packed(), name);
     }
 
     /// Iterates over all fields, in no order.
@@ -294,18 +296,6 @@ public final class Hashes {
         return put(name, newValue, true);
     }
 
-    /// Like [#put(Slice, Slice)], for a field from a file or payload.
-    ///
-    /// @param isNew true only if the hash certainly lacks the field
-    public void load(Slice name, Slice newValue, boolean isNew) {
-        if (isNew && record != 0 && isPacked() && fits(name, newValue)) {
-            changes++;
-            appendPacked(name, newValue);
-        } else {
-            put(name, newValue);
-        }
-    }
-
     private boolean put(Slice name, Slice newValue, boolean keepsExpiry) {
         changes++;
         if (record == 0) {
@@ -336,6 +326,7 @@ public final class Hashes {
         resize(Listpack.bytes(packed()) + Listpack.entryBytes(name) + Listpack.entryBytes(newValue));
         Listpack.insert(packed(), Listpack.end(packed()), name);
         Listpack.insert(packed(), Listpack.end(packed()), newValue);
+        search.added(name);
     }
 
     private boolean putPacked(Slice name, Slice newValue) {

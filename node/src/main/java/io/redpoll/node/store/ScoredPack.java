@@ -21,11 +21,6 @@ final class ScoredPack {
         return Listpack.count(pack) / 2;
     }
 
-    /// The entry of a member, or 0.
-    static long find(long pack, Slice name) {
-        return Listpack.find(Listpack.first(pack), name, 2);
-    }
-
     static long seek(long pack, long rank) {
         return Listpack.seek(pack, 2 * rank);
     }

@@ -187,7 +187,7 @@ public final class ScoredSources {
         boolean isSet = Encoding.type(kinds[number]) == Type.SET;
         switch (Encoding.of(kinds[number])) {
             case Encoding.LISTPACK -> {
-                long entry = isSet ? Listpack.find(Listpack.first(value), name, 1) : ScoredPack.find(value, name);
+                long entry = Listpack.find(Listpack.first(value), name, isSet ? 1 : 2);
                 return entry == 0 ? Double.NaN : isSet ? SCORE_IN_SET : pack.score(entry);
             }
             case Encoding.INTSET -> {

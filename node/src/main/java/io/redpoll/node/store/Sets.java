@@ -26,6 +26,7 @@ public final class Sets {
     private final MemberTable members;
     private final SplittableRandom random = new SplittableRandom();
     private final ListpackText text = new ListpackText();
+    private final ListpackSearch search = new ListpackSearch(1);
     private final Slice member = new Slice();
     private final ElementIterator elements = new ElementIterator();
 
@@ -62,6 +63,7 @@ public final class Sets {
 
     private boolean open(Slice newKey, long found) {
         key = newKey;
+        search.reset();
         if (found == 0) {
             record = 0;
             return false;
@@ -100,9 +102,7 @@ public final class Sets {
         if (kind == TABLE) {
             return members.find(name) != 0;
         }
-        return kind == NUMBERS
-                ? name.isLong() && Intset.has(value(), name.toLong())
-                : Listpack.find(Listpack.first(value()), name, 1) != 0;
+        return kind == NUMBERS ? name.isLong() && Intset.has(value(), name.toLong()) : search.find(value(), name) != 0;
     }
 
     /// Iterates over all members, in no order.
@@ -156,18 +156,6 @@ public final class Sets {
         return true;
     }
 
-    /// Like [#add(Slice)], for a member from a file or payload.
-    ///
-    /// @param isNew true only if the set certainly lacks the member
-    public void load(Slice name, boolean isNew) {
-        if (isNew && record != 0 && kind == PACKED && fitsPacked(name)) {
-            changes++;
-            insert(name);
-        } else {
-            add(name);
-        }
-    }
-
     private void create(Slice first) {
         int newKind = first.isLong() && access.encodings().setIntegersMax() > 0 ? NUMBERS : PACKED;
         int bytes = newKind == NUMBERS ? Intset.emptyBytes() : Listpack.EMPTY_BYTES;
@@ -219,6 +207,7 @@ public final class Sets {
         } else {
             resize(Listpack.bytes(value()) + Listpack.entryBytes(name));
             Listpack.insert(value(), Listpack.end(value()), name);
+            search.added(name);
         }
     }
 
@@ -257,7 +246,7 @@ public final class Sets {
             Intset.removeAt(value(), Intset.find(value(), name.toLong()));
             resize(Intset.bytes(value()));
         } else {
-            Listpack.remove(value(), Listpack.find(Listpack.first(value()), name, 1), 1);
+            Listpack.remove(value(), search.find(value(), name), 1);
             resize(Listpack.bytes(value()));
         }
         return true;

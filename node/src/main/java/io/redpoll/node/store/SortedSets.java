@@ -29,6 +29,7 @@ public final class SortedSets {
     private final KeyTable table;
     private final SlabCache cache;
     private final ScoredPack pack = new ScoredPack();
+    private final ListpackSearch search = new ListpackSearch(2);
     private final ScoredTable members;
     private final ScoredSources sources;
     private final ScoredResult result;
@@ -87,6 +88,7 @@ public final class SortedSets {
     private boolean open(Slice newKey, long found) {
         key = newKey;
         record = found;
+        search.reset();
         if (found == 0) {
             return false;
         }
@@ -114,7 +116,7 @@ public final class SortedSets {
             return Double.NaN;
         }
         if (packed) {
-            long entry = ScoredPack.find(value(), name);
+            long entry = search.find(value(), name);
             return entry == 0 ? Double.NaN : pack.score(entry);
         }
         return members.score(name);
@@ -126,7 +128,7 @@ public final class SortedSets {
             return -1;
         }
         if (packed) {
-            long entry = ScoredPack.find(value(), name);
+            long entry = search.find(value(), name);
             return entry == 0 ? -1 : ScoredPack.rank(value(), entry);
         }
         return members.rank(name);
@@ -217,7 +219,7 @@ public final class SortedSets {
             create();
         }
         if (packed) {
-            putPacked(name, score, ScoredPack.find(value(), name));
+            putPacked(name, score);
         } else {
             members.put(name, score);
         }
@@ -225,14 +227,7 @@ public final class SortedSets {
 
     /// Like [#put(Slice, double)], for a member from a file or payload. A repeated one unpacks the set, because any
     /// number of them may follow, and each would parse all scores.
-    ///
-    /// @param isNew true only if the set certainly lacks the member
-    public void load(Slice name, double score, boolean isNew) {
-        if (isNew && record != 0 && packed) {
-            changes++;
-            putPacked(name, score, 0);
-            return;
-        }
+    public void load(Slice name, double score) {
         long before = count();
         put(name, score);
         if (packed && count() == before) {
@@ -247,8 +242,8 @@ public final class SortedSets {
         packed = true;
     }
 
-    /// @param entry the member's present entry; 0 if it is new
-    private void putPacked(Slice name, double score, long entry) {
+    private void putPacked(Slice name, double score) {
+        long entry = search.find(value(), name);
         boolean stays = entry != 0 || fits(access.encodings(), ScoredPack.count(value()) + 1L, name.length());
         if (!stays || !Listpack.mayGrow(Listpack.bytes(value()), name.length() + (long) Doubles.LENGTH_MAX, 2)) {
             unpack();
@@ -262,6 +257,7 @@ public final class SortedSets {
         int bytes = Listpack.bytes(value());
         resize(bytes + pack.bytes(name, score));
         pack.insert(value(), place, name, score);
+        search.added(name);
     }
 
     /// Whether a sorted set with this many members, of at most this many bytes each, is packed.
@@ -293,7 +289,7 @@ public final class SortedSets {
             return false;
         }
         if (packed) {
-            long entry = ScoredPack.find(value(), name);
+            long entry = search.find(value(), name);
             if (entry == 0) {
                 return false;
             }
