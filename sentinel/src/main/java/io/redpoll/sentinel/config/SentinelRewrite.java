@@ -81,6 +81,9 @@ public final class SentinelRewrite {
         }
     }
 
+    /// Everything that the lines about a master depend on.
+    private record Master(Shard shard, Settings settings, List<List<String>> sentinels) {}
+
     private final @Nullable Path path;
     private final Set<Key> setElsewhere;
 
@@ -100,6 +103,9 @@ public final class SentinelRewrite {
 
     /// The length of the lines about each master.
     private final Map<String, Long> charsByMaster = new HashMap<>();
+
+    /// The masters of the last state, by name. Most entries change only one, and the group waits while they are noted.
+    private Map<String, Master> described = Map.of();
 
     private long describedChars;
     private long removalsBytes;
@@ -211,6 +217,7 @@ public final class SentinelRewrite {
         checksumsByMaster.remove(master);
         describedChars -= charsByMaster.getOrDefault(master, 0L);
         charsByMaster.remove(master);
+        described = Map.of(); // lines that were too long may fit now
         wanted.keySet().removeIf(key -> isAbout(key, master));
         countRemoval(master);
     }
@@ -224,13 +231,19 @@ public final class SentinelRewrite {
                 .filter(other -> !other.getId().equals(self) && !other.getInNode() && isPort(other.getPort()))
                 .map(other -> List.of(other.getHost(), Integer.toString(other.getPort()), other.getId()))
                 .toList();
+        var masters = new HashMap<String, Master>();
         for (var shard : state.shards()) {
             var settings = state.settings(shard.name());
             // The settings follow the address in an entry of their own.
             if (isWritable(shard) && settings.getQuorum() > 0 && !isSetElsewhere(MONITOR, shard.name())) {
-                describe(shard, settings, others);
+                var master = new Master(shard, settings, others);
+                masters.put(shard.name(), master);
+                if (!master.equals(described.get(shard.name()))) {
+                    describe(shard, settings, others);
+                }
             }
         }
+        described = masters;
     }
 
     private static boolean isWritable(Shard shard) {

@@ -5,7 +5,6 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.Monitored;
-import io.redpoll.proto.rpc.NamedSettings;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.Settings;
@@ -39,13 +38,15 @@ public final class ControlState {
     private final List<Shard> shards;
     private final Map<String, NodeEntry> nodeOfId;
     private final Map<String, Shard> shardOfName;
+    private final Map<String, Settings> settingsOfName = new HashMap<>();
     private final Map<String, Shard> monitoredOfNode = new HashMap<>();
     private final Set<String> hosts = new HashSet<>();
 
     public ControlState(ControlSnapshot snapshot) {
         this.snapshot = snapshot;
         this.nodeOfId = byId(snapshot.getMap().getNodesList());
-        this.shards = shardsOf(snapshot, nodeOfId);
+        snapshot.getSettingsList().forEach(named -> settingsOfName.put(named.getName(), named.getCurrent()));
+        this.shards = shardsOf(snapshot, nodeOfId, settingsOfName);
         this.shardOfName = HashMap.newHashMap(shards.size());
         shards.forEach(shard -> shardOfName.putIfAbsent(shard.name(), shard));
         shards.forEach(shard -> shard.nodes().forEach(node -> hosts.add(node.getHost())));
@@ -150,11 +151,7 @@ public final class ControlState {
 
     /// The settings with this name; the defaults if there are none.
     public Settings settings(String name) {
-        return snapshot.getSettingsList().stream()
-                .filter(named -> named.getName().equals(name))
-                .map(NamedSettings::getCurrent)
-                .findFirst()
-                .orElse(Settings.getDefaultInstance());
+        return settingsOfName.getOrDefault(name, Settings.getDefaultInstance());
     }
 
     /// The shard with this name.
@@ -202,11 +199,8 @@ public final class ControlState {
                 && settings(name).equals(Settings.getDefaultInstance());
     }
 
-    private static List<Shard> shardsOf(ControlSnapshot snapshot, Map<String, NodeEntry> nodes) {
-        Map<String, Settings> settings = new HashMap<>();
-        for (NamedSettings named : snapshot.getSettingsList()) {
-            settings.put(named.getName(), named.getCurrent());
-        }
+    private static List<Shard> shardsOf(
+            ControlSnapshot snapshot, Map<String, NodeEntry> nodes, Map<String, Settings> settings) {
         var everyShard = settings.getOrDefault(EVERY_SHARD, Settings.getDefaultInstance());
         int sentinels = snapshot.getMap().getSentinelsCount();
         var shards = new ArrayList<Shard>();
