@@ -6,8 +6,11 @@ import static io.redpoll.sentinel.Deployment.monitoring;
 import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.RespClient;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +52,21 @@ class MasterDirectivesTest {
             await(sentinel, "INFO sentinel", "slaves=1");
 
             assertEquals("+OK", ask(sentinel, "SENTINEL SET mymaster rename-command SUBSCRIBE listen"));
+            await(master, "PUBSUB NUMSUB __sentinel__:hello", ", :1]");
+        }
+    }
+
+    @Test
+    void allNamesOfAMasterShareOneSubscription() throws Exception {
+        try (var all = new Deployment(directory)) {
+            int master = all.node("");
+            try (var subscriber = new RespClient(master)) {
+                subscriber.ask("PSUBSCRIBE __sentinel__:*");
+                all.sentinels(1, monitoring(master, 1) + " --sentinel monitor other 127.0.0.1 " + master + " 1");
+                for (var name : List.of("mymaster", "other", "mymaster", "other")) {
+                    Await.until("a hello names " + name, () -> subscriber.read().contains("," + name + ","));
+                }
+            }
             await(master, "PUBSUB NUMSUB __sentinel__:hello", ", :1]");
         }
     }

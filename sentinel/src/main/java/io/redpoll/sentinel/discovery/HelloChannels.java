@@ -2,6 +2,7 @@ package io.redpoll.sentinel.discovery;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.sentinel.channel.RespClient;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -30,7 +32,12 @@ final class HelloChannels implements AutoCloseable {
     /// Redis Sentinel publishes every 2 s.
     private static final long REDIS_SILENCE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
-    private record Node(String master, String host, int port, String user, String password) {}
+    /// All names under which a node is monitored share its connections. Otherwise each message would arrive once for
+    /// each name.
+    ///
+    /// @param subscribe the node's name for SUBSCRIBE
+    /// @param publish the node's name for PUBLISH
+    private record Node(String host, int port, String user, String password, String subscribe, String publish) {}
 
     private final String id;
     private final ControlGroup group;
@@ -55,20 +62,27 @@ final class HelloChannels implements AutoCloseable {
 
     /// Connects to the nodes of these shards, and disconnects from all others.
     synchronized void follow(List<Shard> shards) {
-        var wanted = new HashSet<Node>();
+        var wanted = new HashMap<Node, Set<String>>();
         for (var shard : isClosed ? List.<Shard>of() : shards) {
-            var login = shard.directives();
-            shard.nodes()
-                    .forEach(node -> wanted.add(new Node(
-                            shard.name(), node.getHost(), node.getPeerPort(), login.authUser(), login.authPass())));
+            for (var entry : shard.nodes()) {
+                wanted.computeIfAbsent(node(shard, entry), _ -> new HashSet<>()).add(shard.name());
+            }
         }
         links.entrySet().stream()
-                .filter(link -> !wanted.contains(link.getKey()))
+                .filter(link -> !wanted.containsKey(link.getKey()))
                 .forEach(link -> link.getValue().threads.forEach(Thread::interrupt));
-        links.keySet().retainAll(wanted);
-        for (var node : wanted) {
-            links.computeIfAbsent(node, Link::new);
-        }
+        links.keySet().retainAll(wanted.keySet());
+        wanted.forEach((node, masters) -> links.computeIfAbsent(node, _ -> new Link(node, masters)).masters = masters);
+    }
+
+    private Node node(Shard shard, NodeEntry entry) {
+        return new Node(
+                entry.getHost(),
+                entry.getPeerPort(),
+                shard.directives().authUser(),
+                shard.directives().authPass(),
+                channels.commandName(shard.name(), "SUBSCRIBE"),
+                channels.commandName(shard.name(), "PUBLISH"));
     }
 
     /// The senders since the last call, or a sample of them.
@@ -80,8 +94,7 @@ final class HelloChannels implements AutoCloseable {
     synchronized boolean hasRedisSentinels(String master) {
         long nowNs = System.nanoTime();
         return links.values().stream()
-                .anyMatch(
-                        link -> link.node.master().equals(master) && nowNs - link.redisHeardNs < REDIS_SILENCE_NS_MAX);
+                .anyMatch(link -> link.masters.contains(master) && nowNs - link.redisHeardNs < REDIS_SILENCE_NS_MAX);
     }
 
     @Override
@@ -99,15 +112,17 @@ final class HelloChannels implements AutoCloseable {
     private final class Link {
         final Node node;
         final List<Thread> threads;
+        volatile Set<String> masters;
         volatile long redisHeardNs = System.nanoTime() - REDIS_SILENCE_NS_MAX;
 
         private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-        Link(Node node) {
+        Link(Node node, Set<String> masters) {
             this.node = node;
+            this.masters = masters;
             threads = List.of(
-                    Thread.ofVirtual().name("hello from " + node.master()).start(() -> repeat(this::subscribe)),
-                    Thread.ofVirtual().name("hello to " + node.master()).start(() -> repeat(this::publish)));
+                    Thread.ofVirtual().name("hello from " + node.host()).start(() -> repeat(this::subscribe)),
+                    Thread.ofVirtual().name("hello to " + node.host()).start(() -> repeat(this::publish)));
         }
 
         private void repeat(Conversation conversation) {
@@ -129,7 +144,7 @@ final class HelloChannels implements AutoCloseable {
         }
 
         private void subscribe(RespClient client) throws IOException {
-            check(client.ask(channels.commandName(node.master(), "SUBSCRIBE"), SentinelHello.CHANNEL));
+            check(client.ask(node.subscribe(), SentinelHello.CHANNEL));
             while (!Thread.currentThread().isInterrupted()) {
                 var message = client.next();
                 var text = message.isEmpty() ? "" : message.getLast();
@@ -142,10 +157,12 @@ final class HelloChannels implements AutoCloseable {
 
         private void publish(RespClient client) throws IOException, InterruptedException {
             while (true) {
-                var shard = group.state().shard(node.master());
-                if (shard.isPresent()) {
-                    var hello = SentinelHello.text(id, group.selfAsPeer(), shard.get());
-                    check(client.ask(channels.commandName(node.master(), "PUBLISH"), SentinelHello.CHANNEL, hello));
+                for (var master : masters) {
+                    var shard = group.state().shard(master);
+                    if (shard.isPresent()) {
+                        var hello = SentinelHello.text(id, group.selfAsPeer(), shard.get());
+                        check(client.ask(node.publish(), SentinelHello.CHANNEL, hello));
+                    }
                 }
                 Thread.sleep(PERIOD_MS);
             }
