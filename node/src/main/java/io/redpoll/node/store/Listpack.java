@@ -3,7 +3,6 @@ package io.redpoll.node.store;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Numbers;
 import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
 
 /// A packed block: consecutive strings and whole numbers, which can be read in both directions.
 ///
@@ -29,8 +28,8 @@ final class Listpack {
 
     /// The largest block, whatever the configured limits of encodings are.
     ///
-    /// Under a memory limit it is small, because any write may copy or unpack a block without reserving memory.
-    static final int BYTES_MAX = MemoryCeiling.LIMIT_BYTES > 0 ? 512 << 10 : Slice.VALUE_BYTES_MAX;
+    /// Any write may copy or unpack a block, on its event loop and without reserving memory.
+    static final int BYTES_MAX = 512 << 10;
 
     private static final int HEADER_BYTES = 6;
     private static final int COUNT = 4;

@@ -20,6 +20,9 @@ final class StreamChunk {
     static final int DELETED = 1;
     static final int SAME_FIELDS = 2;
 
+    /// The count of numbers in the master entry.
+    static final int MASTER_NUMBERS = 4;
+
     private StreamChunk() {}
 
     /// Number of entries that are not deleted.

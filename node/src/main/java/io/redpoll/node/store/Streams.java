@@ -19,9 +19,9 @@ public final class Streams {
     /// and for counters that grow.
     private static final long CHUNK_BYTES_MAX = Listpack.BYTES_MAX - 1024L;
 
-    /// The most entries in a chunk, whatever is configured or loaded. A search for an id walks through its chunk, and
-    /// the replay of one XREADGROUP searches for each entry that was read.
-    private static final int CHUNK_ENTRIES_MAX = 1000;
+    /// The most names, values and numbers in a chunk of several entries, whatever is configured or loaded. A search for
+    /// an id walks over them, and the replay of one XREADGROUP searches for each entry that was read.
+    private static final int CHUNK_ELEMENTS_MAX = 10_000;
 
     /// An entry that is too large for a chunk gets one of its own, which is never copied.
     private static final long ENTRY_BYTES_MAX = Slice.VALUE_BYTES_MAX - 1024;
@@ -224,7 +224,7 @@ public final class Streams {
         long textBytes = textBytes(words, 0, pairs);
         if (shared != null) {
             long bytes = StreamChunk.emptyBytes(shared.words(), 0, shared.count());
-            if (bytes + entryBytes(textBytes, pairs) > CHUNK_BYTES_MAX) {
+            if (!fits(bytes, StreamChunk.MASTER_NUMBERS + (long) shared.count(), textBytes, pairs)) {
                 addChunk(id, words, 0, pairs);
                 countEntry(id, textBytes, pairs);
                 return;
@@ -263,16 +263,17 @@ public final class Streams {
         long entriesMax = limits.streamNodeEntriesMax();
         return (bytesMax > 0 && Listpack.bytes(chunk) + Math.max(textBytes, pairs) >= bytesMax)
                 || !fits(textBytes, pairs)
-                || (entriesMax > 0 && entriesInChunk() >= entriesMax);
+                || (entriesMax > 0 && StreamChunk.live(chunk) + StreamChunk.deleted(chunk) >= entriesMax);
     }
 
     private boolean fits(long textBytes, int pairs) {
-        return Listpack.bytes(chunk) + entryBytes(textBytes, pairs) <= CHUNK_BYTES_MAX
-                && entriesInChunk() < CHUNK_ENTRIES_MAX;
+        return fits(Listpack.bytes(chunk), Listpack.count(chunk), textBytes, pairs);
     }
 
-    private long entriesInChunk() {
-        return StreamChunk.live(chunk) + StreamChunk.deleted(chunk);
+    /// Whether an entry fits into a chunk of this size.
+    private static boolean fits(long chunkBytes, long chunkElements, long textBytes, int pairs) {
+        return chunkBytes + entryBytes(textBytes, pairs) <= CHUNK_BYTES_MAX
+                && chunkElements + 2L * pairs + ENTRY_NUMBERS <= CHUNK_ELEMENTS_MAX;
     }
 
     private void addChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {

@@ -43,6 +43,15 @@ class HashesTest {
         });
     }
 
+    @Test
+    void largeHashIsATableWhateverIsConfigured() {
+        store.limits("hash-max-listpack-value", 1 << 30);
+
+        put("k", "f", "v".repeat(600_000));
+
+        assertEquals("hashtable", store.with("k", store.access.keys()::encoding));
+    }
+
     /// The two values need records of different size classes.
     @Test
     void longKeyIsNotCopiedWhenItsValueShrinks() {

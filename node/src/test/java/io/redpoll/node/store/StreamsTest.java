@@ -13,6 +13,7 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class StreamsTest {
@@ -474,12 +476,13 @@ class StreamsTest {
         store.limits("stream-node-max-bytes", bytesMax, "stream-node-max-entries", entriesMax);
     }
 
-    @Test
-    void chunkHasAThousandEntriesAtMost() {
+    @ParameterizedTest
+    @CsvSource({"4001, 1", "9, 1500", "3, 6000"})
+    void chunkHasTenThousandElementsAtMost(int entries, int fields) {
         limits(0, 0);
 
-        for (int i = 1; i <= 2001; i++) {
-            append("s", new StreamId(1, i), "f", "v");
+        for (int i = 1; i <= entries; i++) {
+            append("s", new StreamId(1, i), Collections.nCopies(2 * fields, "x").toArray(String[]::new));
         }
 
         assertTrue(streams.claim(Slice.of("s")));
