@@ -9,15 +9,20 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /// The libraries that were loaded, and their functions by name. Read by any thread; changed by a thread that holds
 /// every slot's lock, except that any call of a function may unload a library.
 public final class Functions {
+    /// @param libraries in the order of their acceptance. Snapshots keep it, so that a library needs no more heap to
+    ///     load again than it had
     private record Loaded(Map<String, FunctionLibrary> libraries, Map<String, FunctionLibrary> byFunction) {}
 
     /// The heap memory that all libraries together may use. The rest of their share is for what they add until they
@@ -43,7 +48,27 @@ public final class Functions {
     @GuardedBy("this")
     private final Map<ReentrantLock, Long> removedBytes = new HashMap<>();
 
-    private volatile Loaded loaded = new Loaded(Map.of(), Map.of());
+    @GuardedBy("this")
+    private Loaded current = new Loaded(new LinkedHashMap<>(), new HashMap<>());
+
+    /// [#current] if a reader has got it since the last change, so that the next change must copy it. A start adds
+    /// thousands of libraries without a reader in between.
+    private volatile @Nullable Loaded shared;
+
+    /// The heap memory of all present libraries.
+    @GuardedBy("this")
+    private long presentBytes;
+
+    /// The present libraries, which no change affects.
+    private Loaded loaded() {
+        var loaded = shared;
+        return loaded == null ? share() : loaded;
+    }
+
+    private synchronized Loaded share() {
+        shared = current;
+        return current;
+    }
 
     /// [#HEAP_BYTES_MAX], less the memory of removed libraries that calls on other threads still use.
     synchronized long heapBytesMax() {
@@ -59,17 +84,23 @@ public final class Functions {
     /// The heap memory of all libraries after some have been added.
     ///
     /// @param replacesAll whether all present libraries will be removed; otherwise only those with the same names
-    long heapBytesWith(List<FunctionLibrary> added, boolean replacesAll) {
-        var after = new HashMap<>(replacesAll ? Map.of() : loaded.libraries);
-        added.forEach(library -> after.put(library.name(), library));
-        return heapBytes(after.values());
+    synchronized long heapBytesWith(List<FunctionLibrary> added, boolean replacesAll) {
+        var byName = new HashMap<String, FunctionLibrary>();
+        added.forEach(library -> byName.put(library.name(), library));
+        return heapBytes(byName.values()) + (replacesAll ? 0 : presentBytes - heapBytes(present(byName.keySet())));
+    }
+
+    /// The present libraries that have one of these names.
+    private synchronized List<FunctionLibrary> present(Set<String> names) {
+        var libraries = current.libraries;
+        return names.stream().map(libraries::get).filter(Objects::nonNull).toList();
     }
 
     /// Checks that a client's libraries cannot take the name of a function that a later start finds in a kept text.
     ///
     /// @throws CommandException if a library is kept without its functions, unless no added text is new
     void requireKnownNames(List<FunctionLibrary> added) {
-        var present = loaded.libraries;
+        var present = loaded().libraries;
         var unknown = new HashMap<>(present);
         unknown.values().removeIf(library -> !library.functions().isEmpty());
         added.forEach(library -> unknown.remove(library.name()));
@@ -102,15 +133,20 @@ public final class Functions {
 
     /// How much the calls of one library may allocate before its memory is measured again.
     long uncountedBytesMax() {
-        return Math.min(UNCOUNTED_BYTES_MAX, HEAP_BYTES_MAX / 4 / Math.max(1, libraryCount()));
+        return uncountedBytesMax(libraryCount());
+    }
+
+    private static long uncountedBytesMax(int libraries) {
+        return Math.min(UNCOUNTED_BYTES_MAX, HEAP_BYTES_MAX / 4 / Math.max(1, libraries));
     }
 
     /// Called when the memory of a library was measured again. If the libraries use too much together, those that
     /// have grown most are unloaded.
     synchronized void enforceLimit() {
+        presentBytes = heapBytes(libraries());
         updateAccount();
         long bytesMax = heapBytesMax();
-        while (heapBytes(libraries()) > bytesMax && grownBytesOfAll() > GROWTH_BYTES_MIN) {
+        while (presentBytes > bytesMax && grownBytesOfAll() > GROWTH_BYTES_MIN) {
             var largest = Collections.max(libraries(), Comparator.comparingLong(Functions::grownBytes));
             change(List.of(largest.unloaded()), List.of(), true);
         }
@@ -124,15 +160,16 @@ public final class Functions {
         return library.memory().grownBytes();
     }
 
-    private void updateAccount() {
-        heap.charge(heapBytes(libraries()) + libraryCount() * uncountedBytesMax() - heap.usedBytes());
+    private synchronized void updateAccount() {
+        int count = current.libraries.size();
+        heap.charge(presentBytes + count * uncountedBytesMax(count) - heap.usedBytes());
     }
 
     /// Adds a library.
     ///
     /// @throws CommandException if a library of that name exists, or another one has a function of the same name
     synchronized void add(FunctionLibrary library, boolean mayReplace) {
-        if (!mayReplace && loaded.libraries.containsKey(library.name())) {
+        if (!mayReplace && current.libraries.containsKey(library.name())) {
             throw CommandException.error("Library '" + library.name() + "' already exists");
         }
         change(List.of(library), List.of(), true);
@@ -144,57 +181,82 @@ public final class Functions {
     }
 
     synchronized void replaceAll(List<FunctionLibrary> libraries) {
-        change(libraries, loaded.libraries.keySet(), false);
+        change(libraries, current.libraries.keySet(), false);
     }
 
     /// Removes a library.
     ///
     /// @return whether it existed
     synchronized boolean remove(String name) {
-        boolean isThere = loaded.libraries.containsKey(name);
+        boolean isThere = current.libraries.containsKey(name);
         change(List.of(), List.of(name), false);
         return isThere;
     }
 
     private synchronized void change(List<FunctionLibrary> added, Collection<String> removed, boolean mayReplace) {
-        var libraries = new LinkedHashMap<>(loaded.libraries);
-        libraries.keySet().removeAll(List.copyOf(removed));
-        var before = libraries();
-        loaded = combine(libraries, added, mayReplace);
-        for (var library : before) {
-            if (library.turn().isLocked() && !contains(library)) {
-                removedBytes.merge(library.turn(), heapBytes(library), Math::max);
+        var incoming = index(added, mayReplace);
+        var outgoing = new HashSet<>(removed);
+        for (var name : incoming.libraries.keySet()) {
+            if (outgoing.add(name) && !mayReplace && current.libraries.containsKey(name)) {
+                throw exists("Library", name);
             }
         }
+        for (var name : incoming.byFunction.keySet()) {
+            var owner = current.byFunction.get(name);
+            if (owner != null && !outgoing.contains(owner.name())) {
+                throw exists("Function", name);
+            }
+        }
+        if (shared != null) {
+            current = new Loaded(new LinkedHashMap<>(current.libraries), new HashMap<>(current.byFunction));
+            shared = null;
+        }
+        present(outgoing).forEach(this::forget);
+        current.libraries.putAll(incoming.libraries);
+        current.byFunction.putAll(incoming.byFunction);
+        presentBytes += heapBytes(incoming.libraries.values());
         forgetEndedCalls();
         updateAccount();
+    }
+
+    private synchronized void forget(FunctionLibrary library) {
+        current.libraries.remove(library.name());
+        library.functions().keySet().forEach(current.byFunction::remove);
+        presentBytes -= heapBytes(library);
+        if (library.turn().isLocked()) {
+            removedBytes.merge(library.turn(), heapBytes(library), Math::max);
+        }
     }
 
     /// Checks that [#replaceAll(List)] will accept these libraries.
     ///
     /// @throws CommandException if two libraries or two functions have the same name
     static void requireDistinct(List<FunctionLibrary> libraries) {
-        combine(new HashMap<>(), libraries, false);
+        index(libraries, false);
     }
 
-    private static Loaded combine(
-            Map<String, FunctionLibrary> libraries, List<FunctionLibrary> added, boolean mayReplace) {
+    /// @param mayReplace whether a library may replace an earlier one in the list
+    private static Loaded index(List<FunctionLibrary> added, boolean mayReplace) {
+        var libraries = new LinkedHashMap<String, FunctionLibrary>();
         for (var library : added) {
-            // Snapshots have the order of acceptance, so that a library needs no more heap to load again than it had.
             if (libraries.remove(library.name()) != null && !mayReplace) {
-                throw CommandException.error("Library " + library.name() + " already exists");
+                throw exists("Library", library.name());
             }
             libraries.put(library.name(), library);
         }
         var byFunction = new LinkedHashMap<String, FunctionLibrary>();
         for (var library : libraries.values()) {
             for (var name : library.functions().keySet()) {
-                if (byFunction.put(Ascii.toLowerCase(name), library) != null) {
-                    throw CommandException.error("Function " + name + " already exists");
+                if (byFunction.put(name, library) != null) {
+                    throw exists("Function", name);
                 }
             }
         }
         return new Loaded(libraries, byFunction);
+    }
+
+    private static CommandException exists(String kind, String name) {
+        return CommandException.error(kind + " " + name + " already exists");
     }
 
     public synchronized void clear() {
@@ -202,27 +264,27 @@ public final class Functions {
     }
 
     Collection<FunctionLibrary> libraries() {
-        return loaded.libraries.values();
+        return loaded().libraries.values();
     }
 
     /// Whether the library has not been deleted, replaced or unloaded.
     boolean contains(FunctionLibrary library) {
-        var present = loaded.libraries.get(library.name());
+        var present = loaded().libraries.get(library.name());
         return present != null && present.memory() == library.memory();
     }
 
     /// The library that contains a function, by the function's name in any case; null if there is none.
     @Nullable
     FunctionLibrary withFunction(String name) {
-        return loaded.byFunction.get(Ascii.toLowerCase(name));
+        return loaded().byFunction.get(Ascii.toLowerCase(name));
     }
 
     public int count() {
-        return loaded.byFunction.size();
+        return loaded().byFunction.size();
     }
 
     public int libraryCount() {
-        return loaded.libraries.size();
+        return loaded().libraries.size();
     }
 
     /// The total size of the [#texts()].
@@ -235,7 +297,7 @@ public final class Functions {
     /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them. They
     /// must not be changed.
     public List<byte[]> texts() {
-        return loaded.libraries.values().stream()
+        return loaded().libraries.values().stream()
                 .map(library -> library.code().bytes())
                 .toList();
     }
