@@ -16,6 +16,8 @@ import io.redpoll.node.store.Strings;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
+import io.redpoll.proto.resp.RespLimits;
+import io.redpoll.proto.resp.RespReader;
 import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -71,6 +73,7 @@ public final class Call implements Arguments {
     private Session session;
     private Command command;
     private int recorded;
+    private int lastRecordedAt;
     private boolean recordsNothing;
     private boolean isRecordComplete;
     private long secrets;
@@ -456,8 +459,22 @@ public final class Call implements Arguments {
     /// argument as a bulk string. Each further call adds another command; all of them are replayed atomically.
     public RespWriter journalAs(int words) {
         recorded++;
+        lastRecordedAt = record.size();
         record.array(words);
         return record;
+    }
+
+    /// Removes the last command of [#journalAs] if a failure has left it incomplete. No node could replay it.
+    public void dropIncompleteCommand() {
+        if (recorded == 0) {
+            return;
+        }
+        long start = record.address() + lastRecordedAt;
+        if (new RespReader(RespLimits.INTERNAL).read(start, record.address() + record.size(), new Requests(), 1)
+                == start) {
+            record.truncate(lastRecordedAt);
+            recorded--;
+        }
     }
 
     /// Keeps the record of [#journalAs] small, for a caller that never reads the record.

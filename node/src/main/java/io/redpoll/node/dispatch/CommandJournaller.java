@@ -91,7 +91,8 @@ final class CommandJournaller {
     }
 
     /// Records the current state of the keys of a call that has failed half-way: for each a DEL, then the commands that
-    /// rebuild it. If there is no memory for that, the call is recorded as it was sent.
+    /// rebuild it. If there is no memory for that, the call is recorded as it was sent. A call without keys keeps
+    /// its usual record.
     ///
     /// @param isLocked other keys are left out
     /// @param access must have the keys' database selected
@@ -99,6 +100,10 @@ final class CommandJournaller {
     long recordKeys(Call call, KeyPositions keys, Predicate<Slice> isLocked, int db, int slot, Access access) {
         if (!journal.isActive()) {
             return 0;
+        }
+        if (keys.count() == 0) {
+            call.dropIncompleteCommand();
+            return record(call, db, slot, 0, 0);
         }
         var copy = new RespWriter(ByteBufAllocator.DEFAULT);
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {

@@ -277,15 +277,11 @@ final class Execution implements KeyChangeListener {
         };
     }
 
-    /// Journals the current state of the keys of a command that failed half-way. A command without keys, which changes
-    /// whole databases, is journalled as it is.
+    /// Journals the current state of the keys of a command that failed half-way.
     private long recordKeys(Call call, int slot) {
         var command = call.command();
         int db = call.session().db();
         command.findKeys(call, positions);
-        if (positions.count() == 0) {
-            return recorder.record(call, db, slot, 0, 0);
-        }
         return recorder.recordKeys(call, positions, key -> isLocked(command, key), db, slot, access);
     }
 

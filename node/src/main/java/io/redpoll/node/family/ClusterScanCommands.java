@@ -28,8 +28,8 @@ public final class ClusterScanCommands implements Family {
     /// The maximum number of keys in one DEL that FLUSHSLOT journals.
     private static final int KEYS_IN_A_DEL = 1000;
 
-    /// The bytes of RESP around a key, with its share of the command's name.
-    private static final int KEY_FRAMING_BYTES = 12;
+    /// The most bytes of RESP around a key, and in front of the keys of a DEL.
+    private static final int FRAMING_BYTES = 16;
 
     /// A record is in the call, in its transaction, and in the journal.
     private static final int COPIES_OF_A_RECORD = 3;
@@ -176,8 +176,10 @@ public final class ClusterScanCommands implements Family {
     /// Makes room for the names of all keys of a slot, so that the command cannot fail half-way for lack of it.
     private static void reserveRecord(Call call, int slot) {
         var bytes = new long[1];
-        call.keys().keysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += KEY_FRAMING_BYTES + key.length());
+        call.keys().keysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += FRAMING_BYTES + key.length());
+        bytes[0] += FRAMING_BYTES * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_IN_A_DEL);
         call.expectBytes(bytes[0]);
+        call.memory().requireShortRecord(bytes[0]);
         call.memory().reserve(COPIES_OF_A_RECORD * bytes[0]);
         call.record().reserve(bytes[0]);
     }

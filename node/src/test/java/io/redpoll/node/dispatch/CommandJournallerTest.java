@@ -119,6 +119,22 @@ class CommandJournallerTest {
         assertTrue(recorder.endGroup() > 3400);
     }
 
+    @Test
+    void incompleteCommandOfAFailedCallIsLeftOut() {
+        journal.activate();
+        var recorder = new CommandJournaller(journal);
+        var call = set("v");
+        call.journalAs(1).bulk("FLUSHALL");
+        long start = journal.end();
+        long bytes = recorder.recordKeys(call, new KeyPositions(), _ -> true, 0, 1, call.data()) - start;
+        call.clearRecord();
+
+        call.journalAs(1).bulk("FLUSHALL");
+        call.journalAs(2).bulk("DEL");
+
+        assertEquals(start + 2 * bytes, recorder.recordKeys(call, new KeyPositions(), _ -> true, 0, 1, call.data()));
+    }
+
     @ParameterizedTest
     @CsvSource({"4000000, true", "1500000, false"})
     void keysOfAFailedCommandAreCopiedOnlyIfTheyFit(long recordBytesMax, boolean fits) {
