@@ -54,13 +54,6 @@ public final class ProducerIds {
 
     /// Records the producer's id for an entry. The producer must not have this id yet, unless it has expired.
     public void add(Slice producer, Slice id, StreamId entry) {
-        long block = block();
-        if (streams.isReplaying()
-                && isOld(block, entry.ms())
-                && NamedBlocks.find(Memory.getLong(block + LIST), producer) == 0) {
-            countAdded(block); // adding the producer and removing it at once would move all others twice
-            return;
-        }
         open(producer);
         add(id, entry);
         close();
@@ -69,7 +62,8 @@ public final class ProducerIds {
     /// Like [#add(Slice, Slice, StreamId)], for the [opened][#open(Slice)] producer.
     public void add(Slice id, StreamId entry) {
         long block = block();
-        countAdded(block);
+        Memory.putLong(block + StreamProducers.ADDED, Memory.getLong(block + StreamProducers.ADDED) + 1);
+        streams.noteChange();
         removeOld(block, opened, Memory.getInt(block + StreamProducers.IDS_MAX) - 1);
         removeEqual(opened, id, entry);
         long added = NamedBlocks.create(cache, StreamProducers.ID_BYTES, id);
@@ -82,11 +76,6 @@ public final class ProducerIds {
         }
     }
 
-    private void countAdded(long block) {
-        Memory.putLong(block + StreamProducers.ADDED, Memory.getLong(block + StreamProducers.ADDED) + 1);
-        streams.noteChange();
-    }
-
     /// Finds or creates a producer, so that a load reads its name once for all of its ids. The same command must add at
     /// least one id, and then call [#close()].
     public void open(Slice producer) {
@@ -96,8 +85,8 @@ public final class ProducerIds {
         if (opened != 0) {
             return;
         }
-        if (list != 0) { // a load adds producers at the end, and a later removal would move all that follow
-            clean(block, NamedBlocks.at(list, NamedBlocks.count(list) - 1), 0);
+        if (list != 0) { // a load adds producers at the end, so expired ones do not pile up
+            clean(block, BlockList.at(list, BlockList.count(list) - 1), 0);
             list = Memory.getLong(block + LIST);
         }
         opened = NamedBlocks.create(cache, StreamProducers.PRODUCER_BYTES, producer);
@@ -129,7 +118,7 @@ public final class ProducerIds {
     /// Removes the expired ids of a producer, and then its oldest ids until at most `kept` are left.
     private void removeOld(long block, long producer, int kept) {
         while (cursor.first(StreamProducers.byEntry(producer))
-                && (isOld(block, cursor.first()) || NamedBlocks.count(StreamProducers.byName(producer)) > kept)) {
+                && (isOld(block, cursor.first()) || BlockList.count(StreamProducers.byName(producer)) > kept)) {
             remove(producer, cursor.item());
         }
     }
@@ -146,8 +135,8 @@ public final class ProducerIds {
     private void cleanNext(long block, long except) {
         long list = Memory.getLong(block + LIST);
         long next = Memory.getLong(block + NEXT);
-        int index = next < NamedBlocks.count(list) ? (int) next : 0;
-        long producer = NamedBlocks.at(list, index);
+        int index = next < BlockList.count(list) ? (int) next : 0;
+        long producer = BlockList.at(list, index);
         Memory.putLong(block + NEXT, index + 1L);
         clean(block, producer, except);
     }

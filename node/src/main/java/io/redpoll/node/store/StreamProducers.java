@@ -72,7 +72,7 @@ public final class StreamProducers {
     }
 
     public int count() {
-        return NamedBlocks.count(list());
+        return BlockList.count(list());
     }
 
     /// Number of ids of all producers.
@@ -86,12 +86,12 @@ public final class StreamProducers {
 
     /// Number of ids of the producer at an index.
     public int ids(int producer) {
-        return NamedBlocks.count(byName(NamedBlocks.at(list(), producer)));
+        return BlockList.count(byName(BlockList.at(list(), producer)));
     }
 
     /// Passes on the ids of the producer at an index, the oldest first.
     public void forEach(int producer, Visitor visitor) {
-        long at = NamedBlocks.at(list(), producer);
+        long at = BlockList.at(list(), producer);
         NamedBlocks.name(at, producerName);
         var cursor = new TreeCursor();
         for (boolean is = cursor.first(byEntry(at)); is; is = cursor.next()) {
@@ -102,7 +102,7 @@ public final class StreamProducers {
 
     /// The name of the producer at an index.
     public Slice name(int producer) {
-        return NamedBlocks.name(NamedBlocks.at(list(), producer), producerName);
+        return NamedBlocks.name(BlockList.at(list(), producer), producerName);
     }
 
     private long list() {
@@ -123,7 +123,7 @@ public final class StreamProducers {
 
     /// Number of producers in a block, which may be 0.
     static int count(long block) {
-        return block == 0 ? 0 : NamedBlocks.count(Memory.getLong(block + LIST));
+        return block == 0 ? 0 : BlockList.count(Memory.getLong(block + LIST));
     }
 
     /// About how many blocks there are to free.
@@ -136,15 +136,15 @@ public final class StreamProducers {
             return 0;
         }
         long list = Memory.getLong(block + LIST);
-        long bytes = SizeClass.round(BYTES) + NamedBlocks.listBytes(list);
-        for (int i = 0; i < NamedBlocks.count(list); i++) {
-            long producer = NamedBlocks.at(list, i);
+        long bytes = SizeClass.round(BYTES) + BlockList.bytes(list);
+        for (int i = 0; i < BlockList.count(list); i++) {
+            long producer = BlockList.at(list, i);
             long ids = byName(producer);
             bytes += SizeClass.round(NamedBlocks.bytes(producer))
-                    + NamedBlocks.listBytes(ids)
+                    + BlockList.bytes(ids)
                     + CountedTree.bytes(byEntry(producer));
-            for (int k = 0; k < NamedBlocks.count(ids); k++) {
-                bytes += SizeClass.round(NamedBlocks.bytes(NamedBlocks.at(ids, k)));
+            for (int k = 0; k < BlockList.count(ids); k++) {
+                bytes += SizeClass.round(NamedBlocks.bytes(BlockList.at(ids, k)));
             }
         }
         return bytes;
@@ -159,18 +159,18 @@ public final class StreamProducers {
 
     /// Frees a list of producers with their ids.
     static void freeAll(SlabCache cache, long list) {
-        for (int i = 0; i < NamedBlocks.count(list); i++) {
-            freeProducer(cache, NamedBlocks.at(list, i));
+        for (int i = 0; i < BlockList.count(list); i++) {
+            freeProducer(cache, BlockList.at(list, i));
         }
-        NamedBlocks.freeList(cache, list);
+        BlockList.free(cache, list);
     }
 
     static void freeProducer(SlabCache cache, long producer) {
         long ids = byName(producer);
-        for (int i = 0; i < NamedBlocks.count(ids); i++) {
-            NamedBlocks.free(cache, NamedBlocks.at(ids, i));
+        for (int i = 0; i < BlockList.count(ids); i++) {
+            NamedBlocks.free(cache, BlockList.at(ids, i));
         }
-        NamedBlocks.freeList(cache, ids);
+        BlockList.free(cache, ids);
         CountedTree.free(cache, byEntry(producer));
         NamedBlocks.free(cache, producer);
     }
@@ -184,13 +184,13 @@ public final class StreamProducers {
         long list = Memory.getLong(block + LIST);
         long copied = 0;
         var name = new Slice();
-        for (int i = 0; i < NamedBlocks.count(list); i++) {
-            long before = NamedBlocks.at(list, i);
+        for (int i = 0; i < BlockList.count(list); i++) {
+            long before = BlockList.at(list, i);
             long producer = StreamMemory.copyBlock(cache, before, NamedBlocks.bytes(before));
             long byEntry = 0;
             long byName = 0;
-            for (int k = 0; k < NamedBlocks.count(byName(before)); k++) {
-                long id = NamedBlocks.at(byName(before), k);
+            for (int k = 0; k < BlockList.count(byName(before)); k++) {
+                long id = BlockList.at(byName(before), k);
                 long copiedId = StreamMemory.copyBlock(cache, id, NamedBlocks.bytes(id));
                 var entry = entry(id);
                 byEntry = tree.insert(byEntry, entry.ms(), entry.seq(), copiedId);

@@ -130,7 +130,6 @@ class StreamProducerCommandsTest {
         }
     }
 
-    /// In a RESTORE, a later removal would move all producers that were added since.
     @Test
     void expiredProducerAtTheEndIsForgottenBeforeTheNextIsAdded() throws IOException {
         try (var node = TestServers.start();
