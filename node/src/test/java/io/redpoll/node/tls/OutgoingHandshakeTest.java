@@ -146,6 +146,24 @@ class OutgoingHandshakeTest {
     }
 
     @Test
+    void encryptedBytesIncludeTheOverheadOfRecords() throws Exception {
+        int records = 1000;
+        try (var server = serve("TLSv1.3", NAME_BYTES, (client, _) -> {
+                    for (int i = 0; i < records; i++) {
+                        client.getOutputStream().write('+');
+                    }
+                });
+                var plain = new OutgoingSocket()) {
+            plain.connect(server.getLocalSocketAddress());
+
+            plain.encrypt(tls.context(), HOST, server.getLocalPort()).in().skipNBytes(records);
+
+            // A header, the byte, its type and an authentication tag (RFC 8446, section 5.2).
+            assertTrue(plain.encryptedBytes() >= records * (5L + 1 + 1 + 16));
+        }
+    }
+
+    @Test
     void closeDoesNotWaitForAServerThatDoesNotRead() throws Exception {
         var testEnded = new CompletableFuture<Boolean>();
         try (var server = serve("TLSv1.3", NAME_BYTES, (_, _) -> testEnded.join());

@@ -31,6 +31,8 @@ public final class OutgoingSocket extends Socket {
     /// Whether the JDK has returned data from the last record that it has read.
     private boolean recordHasData;
 
+    private long encryptedBytes;
+
     /// The data of a connection, with or without TLS. The timeout of the socket applies to `in`.
     public record Streams(InputStream in, OutputStream out, OutgoingSocket socket) implements Closeable {
         /// Closes the socket without TLS's `close_notify`, which would block as long as the server does not read.
@@ -65,6 +67,12 @@ public final class OutgoingSocket extends Socket {
             isInHandshake = false;
             charge.release();
         }
+    }
+
+    /// The size of the TLS records that were read after the handshake, with their padding; 0 without TLS. For the
+    /// thread that reads.
+    public long encryptedBytes() {
+        return encryptedBytes;
     }
 
     /// Hides the port from the JDK's TLS: see [JdkSslHandler#NO_RESUMPTION_PORT].
@@ -131,6 +139,7 @@ public final class OutgoingSocket extends Socket {
                     header.put(recordBytes, bytes, offset, count);
                 }
                 recordBytes += count;
+                encryptedBytes += count;
                 if (recordBytes == HEADER_BYTES) {
                     admitRecord(HEADER_BYTES + missingBytes());
                 }

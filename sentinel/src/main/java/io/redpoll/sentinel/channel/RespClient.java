@@ -40,7 +40,7 @@ public final class RespClient implements AutoCloseable {
             connected.setSoTimeout(timeoutMs);
             connected.setTcpNoDelay(true);
             streams = tls.toServer(connected, host, port);
-            in = new BufferedInputStream(new Throttled(streams.in()), BUFFER_BYTES);
+            in = new BufferedInputStream(new Throttled(streams), BUFFER_BYTES);
         } catch (IOException failed) {
             connected.close();
             throw failed;
@@ -157,21 +157,25 @@ public final class RespClient implements AutoCloseable {
         /// The time at which the rate allows all bytes that were read so far.
         private static final AtomicLong DUE_NS = new AtomicLong(System.nanoTime() - BURST_NS);
 
-        private final InputStream socket;
+        private final OutgoingSocket.Streams streams;
 
-        Throttled(InputStream socket) {
-            this.socket = socket;
+        Throttled(OutgoingSocket.Streams streams) {
+            this.streams = streams;
         }
 
         @Override
         public int read() throws IOException {
-            return socket.read();
+            return streams.in().read();
         }
 
         @Override
         public int read(byte[] into, int offset, int length) throws IOException {
-            int count = socket.read(into, offset, length);
-            long costNs = NS_PER_BYTE * (READ_BYTES + count);
+            long encryptedBefore = streams.socket().encryptedBytes();
+            int count = streams.in().read(into, offset, length);
+            // A TLS record can be almost all padding, which must be decrypted, too.
+            long encrypted = streams.socket().encryptedBytes();
+            long bytes = encrypted > 0 ? encrypted - encryptedBefore : count;
+            long costNs = NS_PER_BYTE * (READ_BYTES + bytes);
             long nowNs = System.nanoTime();
             long dueNs = DUE_NS.updateAndGet(before -> nowNs + Math.max(before - nowNs, -BURST_NS) + costNs);
             try {
