@@ -85,7 +85,7 @@ final class AcceptedLibraryQuota implements MemoryQuota {
 
     @Override
     public boolean isPlentiful(long bytes) {
-        return false;
+        return ScriptQuota.isPlentiful(account, bytes) && MeasuredHeap.hasRoom(bytes);
     }
 
     void end() {

@@ -127,6 +127,11 @@ final class ScriptQuota implements MemoryQuota {
 
     @Override
     public boolean isPlentiful(long bytes) {
+        return isPlentiful(account, bytes);
+    }
+
+    /// Whether half of the heap for commands stays free if an account grows to this size.
+    static boolean isPlentiful(HeapAccount account, long bytes) {
         return HeapBudget.COMMANDS.usedBytes() - account.usedBytes() + bytes < account.bytesMax() / 2;
     }
 }
