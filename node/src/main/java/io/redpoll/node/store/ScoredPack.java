@@ -17,6 +17,9 @@ final class ScoredPack {
     private final Slice scoreText = new Slice();
     private final Slice text = new Slice();
 
+    /// The number of members before the result of [#firstAfter].
+    private int foundRank;
+
     static int count(long pack) {
         return Listpack.count(pack) / 2;
     }
@@ -72,15 +75,11 @@ final class ScoredPack {
 
     /// Number of members with a smaller score or, if `orEqual`, with this one.
     long countScores(long pack, double score, boolean orEqual) {
-        long count = 0;
-        for (long entry = Listpack.first(pack); entry != 0; entry = next(entry)) {
-            double other = score(entry);
-            if (orEqual ? other > score : other >= score) {
-                return count;
-            }
-            count++;
+        if (!orEqual && score == Double.NEGATIVE_INFINITY) {
+            return 0;
         }
-        return count;
+        firstAfter(pack, null, orEqual ? score : Math.nextDown(score));
+        return foundRank;
     }
 
     /// Number of members whose names precede a name or, if `orEqual`, are equal to it. All must have the same score.
@@ -104,19 +103,41 @@ final class ScoredPack {
     /// Where to insert a new member, in bytes from the start of the pack. Tries the end first, where loads and
     /// timestamps add their members.
     long place(long pack, Slice name, double score) {
-        long entry = Listpack.first(pack);
-        if (entry == 0 || !isAfter(Listpack.previous(pack, Listpack.last(pack)), name, score)) {
+        if (Listpack.isEmpty(pack) || !isAfter(Listpack.previous(pack, Listpack.last(pack)), name, score)) {
             return Listpack.end(pack) - pack;
         }
-        while (!isAfter(entry, name, score)) {
-            entry = next(entry);
-        }
-        return entry - pack;
+        return firstAfter(pack, name, score) - pack;
     }
 
-    private boolean isAfter(long entry, Slice name, double score) {
+    /// The first entry after a member, or 0. A jump search, because parsing a score can take as long as skipping a
+    /// hundred.
+    ///
+    /// @param name null for the last of all names
+    private long firstAfter(long pack, @Nullable Slice name, double score) {
+        int count = count(pack);
+        int step = (int) Math.sqrt(count);
+        long entry = Listpack.first(pack);
+        int rank = 0;
+        for (; rank + step < count; rank += step) {
+            long ahead = entry;
+            for (int i = 0; i < step; i++) {
+                ahead = next(ahead);
+            }
+            if (isAfter(ahead, name, score)) {
+                break;
+            }
+            entry = ahead;
+        }
+        for (; entry != 0 && !isAfter(entry, name, score); rank++) {
+            entry = next(entry);
+        }
+        foundRank = rank;
+        return entry;
+    }
+
+    private boolean isAfter(long entry, @Nullable Slice name, double score) {
         double other = score(entry);
-        return other > score || (other == score && compare(entry, name) > 0);
+        return other > score || (other == score && name != null && compare(entry, name) > 0);
     }
 
     /// Size of a member and its score in bytes.
