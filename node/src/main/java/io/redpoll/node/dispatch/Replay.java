@@ -31,6 +31,10 @@ public final class Replay implements AutoCloseable {
     /// The most heap memory that the batches and the applier of a lane keep.
     private static final int LANE_BYTES = 5 << 20;
 
+    /// So few commands run faster than another thread wakes up. A file may have a DEL, which runs alone, after each
+    /// SET.
+    private static final int COMMANDS_WITHOUT_THREAD_MAX = 32;
+
     private final Applier alone;
     private final Runnable afterCommand;
     private final List<Lane> lanes = new ArrayList<>();
@@ -118,6 +122,18 @@ public final class Replay implements AutoCloseable {
         alone.close();
     }
 
+    private void applyAndClear(Applier applier, CommandBatch batch) {
+        try {
+            if (failure.get() == null) {
+                applier.applyEach(batch, afterCommand);
+            }
+        } catch (RuntimeException e) {
+            failure.compareAndSet(null, e);
+        } finally {
+            batch.clear();
+        }
+    }
+
     /// A thread, and the batches that are passed to it and returned.
     private final class Lane {
         private final Applier applier;
@@ -152,13 +168,8 @@ public final class Replay implements AutoCloseable {
             filling = Objects.requireNonNull(idle.poll());
             thread.execute(() -> {
                 try {
-                    if (failure.get() == null) {
-                        applier.applyEach(batch, afterCommand);
-                    }
-                } catch (RuntimeException e) {
-                    failure.compareAndSet(null, e);
+                    applyAndClear(applier, batch);
                 } finally {
-                    batch.clear();
                     idle.add(batch);
                     free.release();
                 }
@@ -166,11 +177,14 @@ public final class Replay implements AutoCloseable {
         }
 
         private void finish() {
-            if (filling.count() > 0) {
+            if (filling.count() > COMMANDS_WITHOUT_THREAD_MAX) {
                 send();
             }
             free.acquireUninterruptibly(BATCHES);
             free.release(BATCHES);
+            if (filling.count() > 0) {
+                applyAndClear(alone, filling);
+            }
         }
 
         /// Frees the arrays that have grown. Call it after [#finish()].
