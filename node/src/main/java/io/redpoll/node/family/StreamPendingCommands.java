@@ -159,8 +159,11 @@ public final class StreamPendingCommands implements Family {
         int recorded = call.recorded();
         int mark = call.reply().size();
         int shown = 0;
-        for (var id : asked.ids) {
-            if (claim(call, stream, group, delivery, asked, id)) {
+        for (int i = 0; i < asked.ids.length; i++) {
+            var id = asked.ids[i];
+            if (!(i == 0 ? stream.has(id) : stream.hasAlso(id))) {
+                forgetIfPending(stream, group, delivery, id);
+            } else if (claim(call, stream, group, delivery, asked, id)) {
                 shown++;
             }
         }
@@ -183,16 +186,17 @@ public final class StreamPendingCommands implements Family {
         delivery.end();
     }
 
-    /// Claims one entry for the consumer and adds it to the reply; returns false if the entry was not claimed.
+    private static void forgetIfPending(Streams stream, StreamGroup group, StreamDelivery delivery, StreamId id) {
+        var pending = stream.groups().find(group, id);
+        if (pending != null) {
+            forget(stream, group, delivery, id, pending.deliveredMs(), pending.count());
+        }
+    }
+
+    /// Claims an existing entry for the consumer and adds it to the reply; returns false if the entry was not claimed.
     private static boolean claim(
             Call call, Streams stream, StreamGroup group, StreamDelivery delivery, Claim asked, StreamId id) {
         var pending = stream.groups().find(group, id);
-        if (!stream.has(id)) {
-            if (pending != null) {
-                forget(stream, group, delivery, id, pending.deliveredMs(), pending.count());
-            }
-            return false;
-        }
         if (pending == null && !asked.force) {
             return false;
         }

@@ -71,6 +71,21 @@ public final class StreamEntries {
         return this;
     }
 
+    /// Goes to the entry with this id, and returns whether it exists. The search continues from the current entry if
+    /// that is an earlier one of the same chunk. The iteration must have been opened forward, on the same stream.
+    boolean seek(CountedTree tree, long root, StreamId id) {
+        if (chunk != 0 && entry != 0 && StreamId.compare(ms, seq, id.ms(), id.seq()) < 0 && isInChunk(tree, root, id)) {
+            limit(id, id);
+        } else {
+            open(tree, root, id, id);
+        }
+        return next();
+    }
+
+    private boolean isInChunk(CountedTree tree, long root, StreamId id) {
+        return !hasTree || (tree.atMost(StreamRoot.chunks(root), id.ms(), id.seq(), cursor) && cursor.item() == chunk);
+    }
+
     /// Begins after the last entry up to `from`, and goes back to `to`.
     StreamEntries openBackward(CountedTree tree, long root, StreamId from, StreamId to) {
         limit(from, to);

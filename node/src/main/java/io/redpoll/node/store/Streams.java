@@ -162,6 +162,12 @@ public final class Streams {
         return changedEntries.open(tree, root(), id, id).next();
     }
 
+    /// Like [#has(StreamId)], which must have been called first; no entry may have been searched or changed since.
+    /// Faster for ascending ids.
+    public boolean hasAlso(StreamId id) {
+        return changedEntries.seek(tree, root(), id);
+    }
+
     /// The most work, in units of 100 ns, that wide entries add to the search for an id. A search walks over all
     /// their fields. The stream must exist.
     public long lookupSteps() {

@@ -173,6 +173,13 @@ class StreamsTest {
             }
             assertEquals(new ArrayList<>(expected.descendingKeySet()), ids);
             assertEquals(model.entries.containsKey(one), streams.has(one));
+            for (var id : expected.keySet()) {
+                assertTrue(streams.hasAlso(id));
+                var any = random.nextBoolean() ? id.next() : one;
+                if (random.nextInt(4) == 0) {
+                    assertEquals(model.entries.containsKey(any), streams.hasAlso(any));
+                }
+            }
         }
     }
 
