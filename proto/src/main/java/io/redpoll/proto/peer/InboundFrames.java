@@ -10,6 +10,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
 import io.redpoll.proto.process.MemoryCeiling;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -127,7 +128,8 @@ final class InboundFrames extends ChannelDuplexHandler {
             framesSinceYield += yieldsToTasks ? 1 : 0;
             callsSinceYield += streams.lastId() == lastId ? 0 : 1;
             if (isYielding()) {
-                resumeLater(context);
+                // With execute(), Netty would run these tasks for up to a second before any timer or socket.
+                var _ = context.executor().schedule(() -> resume(context), 0, TimeUnit.NANOSECONDS);
             }
         }
         if (!unread.isReadable()) {
@@ -145,13 +147,10 @@ final class InboundFrames extends ChannelDuplexHandler {
         callsSinceYield = 0;
     }
 
-    /// Called on any thread.
-    private void resumeLater(ChannelHandlerContext context) {
-        context.executor().execute(() -> {
-            beginTurn();
-            passFrames(context);
-            channelReadComplete(context);
-        });
+    private void resume(ChannelHandlerContext context) {
+        beginTurn();
+        passFrames(context);
+        channelReadComplete(context);
     }
 
     /// Sets the flag before the check, so that a thread that releases a frame at the same time cannot miss it.
@@ -193,7 +192,7 @@ final class InboundFrames extends ChannelDuplexHandler {
         shortfallBytes.addAndGet(length - AVERAGE_BYTES_MIN);
         usage.charge(-BUFFER_OVERHEAD_BYTES, -length);
         if (!usage.isClosed() && !holdsTooMany() && isPaused.compareAndSet(true, false)) {
-            resumeLater(context);
+            context.executor().execute(() -> resume(context));
         }
     }
 

@@ -19,6 +19,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.redpoll.proto.process.HeapBudget;
 import java.security.NoSuchAlgorithmException;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
@@ -36,11 +37,29 @@ class InboundFramesTest {
             received.writeMedium(1).writeByte(DATA).writeByte(0).writeInt(1).writeByte('x');
         }
 
-        channel.writeInbound(received);
+        receive(channel, received);
 
         assertEquals(1_000, frames);
         assertEquals(InboundFrames.FRAMES_AT_ONCE_MAX, queuedTasksMax);
         assertTrue(channel.config().isAutoRead());
+        channel.finishAndReleaseAll();
+        usage.close();
+    }
+
+    /// A sentinel's health checks are such timers.
+    @Test
+    void timerDoesNotWaitForAFloodOfFrames() throws Exception {
+        var usage = new PeerMemory(512 << 10).open(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, true), new TaskForEachFrame());
+        var received = Unpooled.buffer();
+        for (int i = 0; i < 1_000; i++) {
+            received.writeBytes(frame(DATA, 0, 1, new byte[0]));
+        }
+        var framesAtTimer = channel.eventLoop().schedule(() -> frames, 0, TimeUnit.NANOSECONDS);
+
+        receive(channel, received);
+
+        assertEquals(InboundFrames.FRAMES_AT_ONCE_MAX, framesAtTimer.get());
         channel.finishAndReleaseAll();
         usage.close();
     }
@@ -75,7 +94,7 @@ class InboundFramesTest {
             received.writeBytes(frame(HEADERS, END_HEADERS, 2 * i + 1, new byte[0]));
         }
 
-        channel.writeInbound(received);
+        receive(channel, received);
 
         assertEquals(1 + 50, frames);
         assertEquals(InboundFrames.CALLS_AT_ONCE_MAX, queuedTasksMax);
@@ -112,6 +131,13 @@ class InboundFramesTest {
         assertTrue(HeapBudget.PEERS.usedBytes() - before > 9_000 * 3 * Integer.BYTES);
         usage.close();
         assertTrue(HeapBudget.PEERS.usedBytes() <= before);
+    }
+
+    private static void receive(EmbeddedChannel channel, ByteBuf bytes) {
+        channel.writeInbound(bytes);
+        while (channel.hasPendingTasks()) {
+            channel.runPendingTasks();
+        }
     }
 
     private final class TaskForEachFrame extends SimpleChannelInboundHandler<ByteBuf> {
