@@ -8,6 +8,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.redpoll.node.tls.TlsContext;
@@ -88,6 +89,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// How many channels to addresses outside the state may stay open even if the state is full.
     private static final int SPARE_CHANNELS_MIN = 64;
 
+    /// What a probe reads before timers and other connections get a turn. Netty would read and decrypt up to 1 MiB.
+    private static final int TURN_BYTES = 4 << 10;
+
     /// Replaces an address that gRPC refuses, so that its calls fail as for any unknown host (RFC 6761).
     private static final String INVALID_HOST = "address.invalid";
 
@@ -105,6 +109,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
             .group(LOOP)
             .channelFactory(FileDescriptors::newSocket)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
+            .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(TURN_BYTES).maxMessagesPerRead(1))
             .option(ChannelOption.TCP_NODELAY, true);
 
     private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
