@@ -250,7 +250,7 @@ public final class TlsContext implements AutoCloseable {
     /// @param connected the plain socket, with a timeout for the handshake; closing the result closes it, too
     public OutgoingSocket.Streams toServer(OutgoingSocket connected, String host, int port) throws IOException {
         var context = toServers();
-        return context == null ? connected.plain() : connected.encrypt(context.context(), host, port);
+        return context == null ? connected.plain() : connected.encrypt(context, host, port);
     }
 
     /// The user name in a client's certificate; null if the certificate has none, or if user names are not taken from

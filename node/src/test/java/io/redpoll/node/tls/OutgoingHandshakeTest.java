@@ -61,7 +61,7 @@ class OutgoingHandshakeTest {
     @TempDir
     private Path directory;
 
-    private final JdkSslContext tls = client();
+    private final JdkSslContext tls = client("TLSv1.2", "TLSv1.3");
 
     OutgoingHandshakeTest() throws IOException {}
 
@@ -87,6 +87,17 @@ class OutgoingHandshakeTest {
         try (var server = serve(protocol, LARGE_BYTES)) {
             assertEquals(REPLY, readOverSocket(server));
             assertEquals("ERR after the handshake", failureOfCall(server));
+        }
+    }
+
+    @Test
+    void socketRefusesAVersionThatIsNotConfigured() throws Exception {
+        var strict = client("TLSv1.3");
+        try (var server = serve("TLSv1.2", NAME_BYTES);
+                var plain = new OutgoingSocket()) {
+            plain.connect(server.getLocalSocketAddress());
+
+            assertThrows(IOException.class, () -> plain.encrypt(strict, HOST, server.getLocalPort()));
         }
     }
 
@@ -156,7 +167,7 @@ class OutgoingHandshakeTest {
                 var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
 
-            plain.encrypt(tls.context(), HOST, server.getLocalPort()).in().skipNBytes(records);
+            plain.encrypt(tls, HOST, server.getLocalPort()).in().skipNBytes(records);
 
             // A header, the byte, its type and an authentication tag (RFC 8446, section 5.2).
             assertTrue(plain.encryptedBytes() >= records * (5L + 1 + 1 + 16));
@@ -169,7 +180,7 @@ class OutgoingHandshakeTest {
         try (var server = serve("TLSv1.3", NAME_BYTES, (_, _) -> testEnded.join());
                 var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
-            var streams = plain.encrypt(tls.context(), HOST, server.getLocalPort());
+            var streams = plain.encrypt(tls, HOST, server.getLocalPort());
             var writer = Thread.startVirtualThread(() ->
                     assertThrows(IOException.class, () -> streams.out().write(new byte[32 << 20])));
             Await.until("the socket is full", () -> writer.getState() == Thread.State.WAITING);
@@ -202,7 +213,7 @@ class OutgoingHandshakeTest {
         try (var plain = new OutgoingSocket()) {
             plain.connect(server.getLocalSocketAddress());
             plain.setSoTimeout(60_000);
-            var in = plain.encrypt(tls.context(), HOST, server.getLocalPort()).in();
+            var in = plain.encrypt(tls, HOST, server.getLocalPort()).in();
             return new String(in.readNBytes(bytes), StandardCharsets.UTF_8);
         }
     }
@@ -220,9 +231,10 @@ class OutgoingHandshakeTest {
         }
     }
 
-    private static JdkSslContext client() throws IOException {
+    private static JdkSslContext client(String... protocols) throws IOException {
         return (JdkSslContext) SslContextBuilder.forClient()
                 .sslProvider(SslProvider.JDK)
+                .protocols(protocols)
                 .trustManager(InsecureTrustManagerFactory.INSTANCE)
                 .endpointIdentificationAlgorithm("")
                 .build();

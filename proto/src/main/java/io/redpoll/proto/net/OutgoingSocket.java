@@ -3,6 +3,8 @@ package io.redpoll.proto.net;
 import static io.redpoll.proto.net.PlainHandshakeCheck.HEADER_BYTES;
 import static io.redpoll.proto.net.PlainHandshakeCheck.LENGTH_OFFSET;
 
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.JdkSslContext;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,7 +12,6 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
@@ -54,11 +55,14 @@ public final class OutgoingSocket extends Socket {
     }
 
     /// Runs the handshake on the connected socket.
-    public Streams encrypt(SSLContext context, String host, int port) throws IOException {
+    public Streams encrypt(JdkSslContext context, String host, int port) throws IOException {
         isInHandshake = true;
         isEncrypted = true;
         try {
-            var encrypted = (SSLSocket) context.getSocketFactory().createSocket(this, host, port, true);
+            var encrypted = (SSLSocket) context.context().getSocketFactory().createSocket(this, host, port, true);
+            // Netty applies the configured versions only to its engines.
+            encrypted.setEnabledProtocols(
+                    context.newEngine(ByteBufAllocator.DEFAULT).getEnabledProtocols());
             encrypted.startHandshake();
             PostHandshakeLimit.requireHeap();
             encrypted.setEnabledProtocols(new String[0]); // refuses a renegotiation
