@@ -4,7 +4,7 @@ import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 
-/// Named blocks in a [BlockList], ordered by name: a stream's groups or producers, their consumers, or their ids.
+/// Named blocks in a [AddressList], ordered by name: a stream's groups or producers, their consumers, or their ids.
 ///
 /// ```
 /// block   0  int   bytes of the name
@@ -45,20 +45,20 @@ final class NamedBlocks {
     /// The block of that name, or 0.
     static long find(long list, Slice name) {
         int index = search(list, name);
-        if (index == BlockList.count(list)) {
+        if (index == AddressList.count(list)) {
             return 0;
         }
-        long block = BlockList.at(list, index);
+        long block = AddressList.at(list, index);
         return compare(block, name) == 0 ? block : 0;
     }
 
     /// Number of names that precede a name.
     static int search(long list, Slice name) {
         int low = 0;
-        int high = BlockList.count(list);
+        int high = AddressList.count(list);
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (compare(BlockList.at(list, middle), name) < 0) {
+            if (compare(AddressList.at(list, middle), name) < 0) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -75,7 +75,7 @@ final class NamedBlocks {
     ///
     /// @return the list, which may have moved
     static long add(SlabCache cache, long list, long block, Slice name) {
-        return BlockList.insert(cache, list, search(list, name), block);
+        return AddressList.insert(cache, list, search(list, name), block);
     }
 
     /// Removes a block from the list, without freeing it.
@@ -83,12 +83,12 @@ final class NamedBlocks {
     /// @return the list; 0 if it is empty now
     static long remove(SlabCache cache, long list, long block) {
         int index = search(list, name(block, new Slice()));
-        assert BlockList.at(list, index) == block;
-        return BlockList.remove(cache, list, index);
+        assert AddressList.at(list, index) == block;
+        return AddressList.remove(cache, list, index);
     }
 
     /// Moves the block at an index, if it is in a region that is being emptied. Returns its address.
     static long move(BlockMover mover, long list, int index) {
-        return BlockList.moveBlock(mover, list, index, bytes(BlockList.at(list, index)));
+        return AddressList.moveBlock(mover, list, index, bytes(AddressList.at(list, index)));
     }
 }

@@ -86,7 +86,7 @@ public final class ProducerIds {
             return;
         }
         if (list != 0) { // a load adds producers at the end, so expired ones do not pile up
-            clean(block, BlockList.at(list, BlockList.count(list) - 1), 0);
+            clean(block, AddressList.at(list, AddressList.count(list) - 1), 0);
             list = Memory.getLong(block + LIST);
         }
         opened = NamedBlocks.create(cache, StreamProducers.PRODUCER_BYTES, producer);
@@ -118,7 +118,7 @@ public final class ProducerIds {
     /// Removes the expired ids of a producer, and then its oldest ids until at most `kept` are left.
     private void removeOld(long block, long producer, int kept) {
         while (cursor.first(StreamProducers.byEntry(producer))
-                && (isOld(block, cursor.first()) || BlockList.count(StreamProducers.byName(producer)) > kept)) {
+                && (isOld(block, cursor.first()) || AddressList.count(StreamProducers.byName(producer)) > kept)) {
             remove(producer, cursor.item());
         }
     }
@@ -135,8 +135,8 @@ public final class ProducerIds {
     private void cleanNext(long block, long except) {
         long list = Memory.getLong(block + LIST);
         long next = Memory.getLong(block + NEXT);
-        int index = next < BlockList.count(list) ? (int) next : 0;
-        long producer = BlockList.at(list, index);
+        int index = next < AddressList.count(list) ? (int) next : 0;
+        long producer = AddressList.at(list, index);
         Memory.putLong(block + NEXT, index + 1L);
         clean(block, producer, except);
     }

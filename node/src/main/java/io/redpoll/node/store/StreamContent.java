@@ -76,12 +76,12 @@ public final class StreamContent {
     }
 
     public int groups() {
-        return BlockList.count(StreamRoot.groups(root));
+        return AddressList.count(StreamRoot.groups(root));
     }
 
     /// The group at an index, in the order of the names.
     public StreamGroup group(int index) {
-        return group.point(BlockList.at(StreamRoot.groups(root), index));
+        return group.point(AddressList.at(StreamRoot.groups(root), index));
     }
 
     /// The group of that name; null if there is none.

@@ -94,12 +94,12 @@ public final class StreamGroup {
     }
 
     public int consumers() {
-        return BlockList.count(consumerList());
+        return AddressList.count(consumerList());
     }
 
     /// The consumer at an index, in the order of the names. All calls return the same object.
     public StreamConsumer consumer(int index) {
-        return consumer.point(BlockList.at(consumerList(), index));
+        return consumer.point(AddressList.at(consumerList(), index));
     }
 
     /// Like [#consumer(int)]; null if there is none of that name.

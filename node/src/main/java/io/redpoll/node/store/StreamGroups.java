@@ -47,8 +47,8 @@ public final class StreamGroups {
     /// Lowers each group's count of entries read to the stream's count of entries added.
     void limitReads() {
         long list = StreamRoot.groups(streams.root());
-        for (int i = 0; i < BlockList.count(list); i++) {
-            any.point(BlockList.at(list, i));
+        for (int i = 0; i < AddressList.count(list); i++) {
+            any.point(AddressList.at(list, i));
             set(any, any.last(), any.read());
         }
     }
@@ -187,16 +187,16 @@ public final class StreamGroups {
     /// Removes an entry from the pending entries of all groups.
     public void forget(long ms, long seq) {
         long list = StreamRoot.groups(streams.root());
-        for (int i = 0; i < BlockList.count(list); i++) {
-            acknowledge(BlockList.at(list, i), ms, seq);
+        for (int i = 0; i < AddressList.count(list); i++) {
+            acknowledge(AddressList.at(list, i), ms, seq);
         }
     }
 
     /// Whether any group still needs the entry, because it has not received it yet or has not acknowledged it.
     public boolean isReferred(StreamId id) {
         long list = StreamRoot.groups(streams.root());
-        for (int i = 0; i < BlockList.count(list); i++) {
-            any.point(BlockList.at(list, i));
+        for (int i = 0; i < AddressList.count(list); i++) {
+            any.point(AddressList.at(list, i));
             if (id.isAfter(any.last())
                     || tree.find(any.pendingRoot(), id.ms(), id.seq(), CountedTree.NO_ITEM, cursor)) {
                 return true;

@@ -17,15 +17,15 @@ final class StreamMemory {
         long pieces = StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : 0;
         long groups = StreamRoot.groups(root);
         long producers = StreamRoot.producers(root);
-        long owners = (long) BlockList.count(groups) + StreamProducers.count(producers);
+        long owners = (long) AddressList.count(groups) + StreamProducers.count(producers);
         if (owners > VISITED_MAX) {
             return pieces + owners * VISITED_MAX;
         }
-        for (int i = 0; i < BlockList.count(groups); i++) {
-            long group = BlockList.at(groups, i);
+        for (int i = 0; i < AddressList.count(groups); i++) {
+            long group = AddressList.at(groups, i);
             pieces += 1
                     + CountedTree.count(pending(group))
-                    + BlockList.count(Memory.getLong(group + StreamGroup.CONSUMERS));
+                    + AddressList.count(Memory.getLong(group + StreamGroup.CONSUMERS));
         }
         return pieces + StreamProducers.pieces(producers);
     }
@@ -42,19 +42,19 @@ final class StreamMemory {
             }
         }
         long groups = StreamRoot.groups(root);
-        for (int i = 0; i < BlockList.count(groups); i++) {
-            bytes += bytesOfGroup(BlockList.at(groups, i));
+        for (int i = 0; i < AddressList.count(groups); i++) {
+            bytes += bytesOfGroup(AddressList.at(groups, i));
         }
-        return bytes + BlockList.bytes(groups) + StreamProducers.bytes(StreamRoot.producers(root));
+        return bytes + AddressList.bytes(groups) + StreamProducers.bytes(StreamRoot.producers(root));
     }
 
     private static long bytesOfGroup(long group) {
         long pending = pending(group);
         long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
-        long bytes = SizeClass.round(NamedBlocks.bytes(group)) + BlockList.bytes(consumers);
+        long bytes = SizeClass.round(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
         bytes += CountedTree.bytes(pending) + CountedTree.count(pending) * SizeClass.round(PendingEntries.BYTES);
-        for (int i = 0; i < BlockList.count(consumers); i++) {
-            long consumer = BlockList.at(consumers, i);
+        for (int i = 0; i < AddressList.count(consumers); i++) {
+            long consumer = AddressList.at(consumers, i);
             bytes += SizeClass.round(NamedBlocks.bytes(consumer))
                     + CountedTree.bytes(Memory.getLong(consumer + StreamConsumer.PENDING));
         }
@@ -71,10 +71,10 @@ final class StreamMemory {
             CountedTree.free(cache, chunks);
         }
         long groups = StreamRoot.groups(root);
-        for (int i = 0; i < BlockList.count(groups); i++) {
-            freeGroup(cache, BlockList.at(groups, i));
+        for (int i = 0; i < AddressList.count(groups); i++) {
+            freeGroup(cache, AddressList.at(groups, i));
         }
-        BlockList.free(cache, groups);
+        AddressList.free(cache, groups);
         StreamProducers.free(cache, StreamRoot.producers(root));
     }
 
@@ -86,12 +86,12 @@ final class StreamMemory {
         }
         CountedTree.free(cache, pending(group));
         long consumers = Memory.getLong(group + StreamGroup.CONSUMERS);
-        for (int i = 0; i < BlockList.count(consumers); i++) {
-            long consumer = BlockList.at(consumers, i);
+        for (int i = 0; i < AddressList.count(consumers); i++) {
+            long consumer = AddressList.at(consumers, i);
             CountedTree.free(cache, Memory.getLong(consumer + StreamConsumer.PENDING));
             NamedBlocks.free(cache, consumer);
         }
-        BlockList.free(cache, consumers);
+        AddressList.free(cache, consumers);
         NamedBlocks.free(cache, group);
     }
 
@@ -108,8 +108,8 @@ final class StreamMemory {
         long groups = StreamRoot.groups(root);
         long copied = 0;
         var name = new Slice();
-        for (int i = 0; i < BlockList.count(groups); i++) {
-            long group = copyGroup(cache, tree, BlockList.at(groups, i));
+        for (int i = 0; i < AddressList.count(groups); i++) {
+            long group = copyGroup(cache, tree, AddressList.at(groups, i));
             copied = NamedBlocks.add(cache, copied, group, NamedBlocks.name(group, name));
         }
         StreamRoot.setGroups(root, copied);
@@ -133,8 +133,8 @@ final class StreamMemory {
         long copiedConsumers = 0;
         var name = new Slice();
         var cursor = new TreeCursor();
-        for (int i = 0; i < BlockList.count(consumers); i++) {
-            long before = BlockList.at(consumers, i);
+        for (int i = 0; i < AddressList.count(consumers); i++) {
+            long before = AddressList.at(consumers, i);
             long consumer = copyBlock(cache, before, NamedBlocks.bytes(before));
             copiedConsumers = NamedBlocks.add(cache, copiedConsumers, consumer, NamedBlocks.name(consumer, name));
             long own = 0;

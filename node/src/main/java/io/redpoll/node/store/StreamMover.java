@@ -44,7 +44,7 @@ final class StreamMover {
     /// Moves about [ValueMover#STEP] blocks, and returns whether there may be more.
     boolean step(long root) {
         long end = mover.seen() + ValueMover.STEP;
-        while (group < BlockList.count(StreamRoot.groups(root))) {
+        while (group < AddressList.count(StreamRoot.groups(root))) {
             if (mover.seen() >= end) {
                 return true;
             }
@@ -53,7 +53,7 @@ final class StreamMover {
             } else if (consumer == NONE) {
                 moveGroup(NamedBlocks.move(mover, StreamRoot.groups(root), group));
             } else {
-                moveConsumer(BlockList.at(StreamRoot.groups(root), group));
+                moveConsumer(AddressList.at(StreamRoot.groups(root), group));
             }
         }
         return StreamRoot.producers(root) != 0 && moveProducers(root, end);
@@ -62,7 +62,7 @@ final class StreamMover {
     private void moveChunks(long root) {
         long chunks = StreamRoot.hasTree(root) ? StreamRoot.chunks(root) : 0;
         if (rank >= CountedTree.count(chunks)) {
-            StreamRoot.setGroups(root, BlockList.move(mover, StreamRoot.groups(root)));
+            StreamRoot.setGroups(root, AddressList.move(mover, StreamRoot.groups(root)));
             group++;
             rank = 0;
             return;
@@ -83,20 +83,20 @@ final class StreamMover {
             return;
         }
         long list = block + StreamGroup.CONSUMERS;
-        Memory.putLong(list, BlockList.move(mover, Memory.getLong(list)));
+        Memory.putLong(list, AddressList.move(mover, Memory.getLong(list)));
         consumer++;
         rank = 0;
     }
 
     private void moveConsumer(long groupBlock) {
         long consumers = Memory.getLong(groupBlock + StreamGroup.CONSUMERS);
-        if (consumer >= BlockList.count(consumers)) {
+        if (consumer >= AddressList.count(consumers)) {
             group++;
             consumer = NONE;
             rank = 0;
             return;
         }
-        long block = BlockList.at(consumers, consumer);
+        long block = AddressList.at(consumers, consumer);
         long pending = Memory.getLong(block + StreamConsumer.PENDING);
         if (rank < CountedTree.count(pending)) {
             pending = tree.move(mover, pending, rank);
@@ -128,9 +128,9 @@ final class StreamMover {
     private boolean moveProducers(long root, long end) {
         long block = mover.move(StreamRoot.producers(root), StreamProducers.BYTES);
         StreamRoot.setProducers(root, block);
-        long list = BlockList.move(mover, Memory.getLong(block + StreamProducers.LIST));
+        long list = AddressList.move(mover, Memory.getLong(block + StreamProducers.LIST));
         Memory.putLong(block + StreamProducers.LIST, list);
-        while (producer < BlockList.count(list)) {
+        while (producer < AddressList.count(list)) {
             if (!moveIds(NamedBlocks.move(mover, list, producer))) {
                 producer++;
                 rank = 0;
@@ -148,7 +148,7 @@ final class StreamMover {
         if (rank >= CountedTree.count(byEntry)) {
             return false;
         }
-        long byName = BlockList.move(mover, StreamProducers.byName(block));
+        long byName = AddressList.move(mover, StreamProducers.byName(block));
         Memory.putLong(block + StreamProducers.BY_NAME, byName);
         byEntry = tree.move(mover, byEntry, rank);
         Memory.putLong(block + StreamProducers.BY_ENTRY, byEntry);

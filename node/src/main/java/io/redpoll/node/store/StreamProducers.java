@@ -72,7 +72,7 @@ public final class StreamProducers {
     }
 
     public int count() {
-        return BlockList.count(list());
+        return AddressList.count(list());
     }
 
     /// Number of ids of all producers.
@@ -86,12 +86,12 @@ public final class StreamProducers {
 
     /// Number of ids of the producer at an index.
     public int ids(int producer) {
-        return BlockList.count(byName(BlockList.at(list(), producer)));
+        return AddressList.count(byName(AddressList.at(list(), producer)));
     }
 
     /// Passes on the ids of the producer at an index, the oldest first.
     public void forEach(int producer, Visitor visitor) {
-        long at = BlockList.at(list(), producer);
+        long at = AddressList.at(list(), producer);
         NamedBlocks.name(at, producerName);
         var cursor = new TreeCursor();
         for (boolean is = cursor.first(byEntry(at)); is; is = cursor.next()) {
@@ -102,7 +102,7 @@ public final class StreamProducers {
 
     /// The name of the producer at an index.
     public Slice name(int producer) {
-        return NamedBlocks.name(BlockList.at(list(), producer), producerName);
+        return NamedBlocks.name(AddressList.at(list(), producer), producerName);
     }
 
     private long list() {
@@ -123,7 +123,7 @@ public final class StreamProducers {
 
     /// Number of producers in a block, which may be 0.
     static int count(long block) {
-        return block == 0 ? 0 : BlockList.count(Memory.getLong(block + LIST));
+        return block == 0 ? 0 : AddressList.count(Memory.getLong(block + LIST));
     }
 
     /// About how many blocks there are to free.
@@ -136,15 +136,15 @@ public final class StreamProducers {
             return 0;
         }
         long list = Memory.getLong(block + LIST);
-        long bytes = SizeClass.round(BYTES) + BlockList.bytes(list);
-        for (int i = 0; i < BlockList.count(list); i++) {
-            long producer = BlockList.at(list, i);
+        long bytes = SizeClass.round(BYTES) + AddressList.bytes(list);
+        for (int i = 0; i < AddressList.count(list); i++) {
+            long producer = AddressList.at(list, i);
             long ids = byName(producer);
             bytes += SizeClass.round(NamedBlocks.bytes(producer))
-                    + BlockList.bytes(ids)
+                    + AddressList.bytes(ids)
                     + CountedTree.bytes(byEntry(producer));
-            for (int k = 0; k < BlockList.count(ids); k++) {
-                bytes += SizeClass.round(NamedBlocks.bytes(BlockList.at(ids, k)));
+            for (int k = 0; k < AddressList.count(ids); k++) {
+                bytes += SizeClass.round(NamedBlocks.bytes(AddressList.at(ids, k)));
             }
         }
         return bytes;
@@ -159,18 +159,18 @@ public final class StreamProducers {
 
     /// Frees a list of producers with their ids.
     static void freeAll(SlabCache cache, long list) {
-        for (int i = 0; i < BlockList.count(list); i++) {
-            freeProducer(cache, BlockList.at(list, i));
+        for (int i = 0; i < AddressList.count(list); i++) {
+            freeProducer(cache, AddressList.at(list, i));
         }
-        BlockList.free(cache, list);
+        AddressList.free(cache, list);
     }
 
     static void freeProducer(SlabCache cache, long producer) {
         long ids = byName(producer);
-        for (int i = 0; i < BlockList.count(ids); i++) {
-            NamedBlocks.free(cache, BlockList.at(ids, i));
+        for (int i = 0; i < AddressList.count(ids); i++) {
+            NamedBlocks.free(cache, AddressList.at(ids, i));
         }
-        BlockList.free(cache, ids);
+        AddressList.free(cache, ids);
         CountedTree.free(cache, byEntry(producer));
         NamedBlocks.free(cache, producer);
     }
@@ -184,13 +184,13 @@ public final class StreamProducers {
         long list = Memory.getLong(block + LIST);
         long copied = 0;
         var name = new Slice();
-        for (int i = 0; i < BlockList.count(list); i++) {
-            long before = BlockList.at(list, i);
+        for (int i = 0; i < AddressList.count(list); i++) {
+            long before = AddressList.at(list, i);
             long producer = StreamMemory.copyBlock(cache, before, NamedBlocks.bytes(before));
             long byEntry = 0;
             long byName = 0;
-            for (int k = 0; k < BlockList.count(byName(before)); k++) {
-                long id = BlockList.at(byName(before), k);
+            for (int k = 0; k < AddressList.count(byName(before)); k++) {
+                long id = AddressList.at(byName(before), k);
                 long copiedId = StreamMemory.copyBlock(cache, id, NamedBlocks.bytes(id));
                 var entry = entry(id);
                 byEntry = tree.insert(byEntry, entry.ms(), entry.seq(), copiedId);

@@ -19,7 +19,7 @@ import io.redpoll.proto.bytes.Memory;
 ///
 /// An empty list is 0 and needs no memory. Methods that change a list return its new address. The caller owns the
 /// blocks.
-final class BlockList {
+final class AddressList {
     private static final int PAGE_BLOCKS_MAX = 1024;
     private static final int HEADER_BYTES = 8;
     private static final int CAPACITY = 4;
@@ -27,7 +27,7 @@ final class BlockList {
     private static final int STARTS = 16;
     private static final int PAGED_BYTES = 24;
 
-    private BlockList() {}
+    private AddressList() {}
 
     static int count(long list) {
         return list == 0 ? 0 : Memory.getInt(list);

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class BlockListTest {
+class AddressListTest {
     private static final int COUNT_MAX = 6000;
 
     /// Fills the list and empties it, with changes between these percentages of its length.
@@ -29,19 +29,19 @@ class BlockListTest {
                 int index = random.nextInt(last * fromPercent / 100, last * toPercent / 100 + 1);
                 if (inserts) {
                     model.add(index, random.nextLong());
-                    list = BlockList.insert(cache, list, index, model.get(index));
+                    list = AddressList.insert(cache, list, index, model.get(index));
                 } else {
-                    assertEquals(model.remove(index), BlockList.at(list, index));
-                    list = BlockList.remove(cache, list, index);
+                    assertEquals(model.remove(index), AddressList.at(list, index));
+                    list = AddressList.remove(cache, list, index);
                 }
             }
             long result = list;
             assertEquals(
                     model,
-                    IntStream.range(0, BlockList.count(list))
-                            .mapToObj(i -> BlockList.at(result, i))
+                    IntStream.range(0, AddressList.count(list))
+                            .mapToObj(i -> AddressList.at(result, i))
                             .toList());
-            assertEquals(slab.usedExactly(), BlockList.bytes(list));
+            assertEquals(slab.usedExactly(), AddressList.bytes(list));
         }
     }
 }
