@@ -8,10 +8,10 @@ import java.util.BitSet;
 /// A search for a missing name reads the whole listpack, so adding many names would take quadratic time. After a few
 /// such searches, a Bloom filter of the names answers most of the others.
 final class ListpackSearch {
-    /// Building the filter takes about as long as this many searches.
+    /// Building the filter hashes all names, so a command with fewer misses does without it.
     private static final int MISSES_MIN = 4;
 
-    /// Fewer names are searched as fast as the filter is cleared.
+    /// A shorter listpack is always searched directly.
     private static final int NAMES_MIN = 16;
 
     private static final int HASH_BITS = 16;

@@ -109,8 +109,7 @@ final class ScoredPack {
         return firstAfter(pack, name, score) - pack;
     }
 
-    /// The first entry after a member, or 0. A jump search, because parsing a score can take as long as skipping a
-    /// hundred.
+    /// The first entry after a member, or 0. A jump search, because parsing a score takes longer than skipping it.
     ///
     /// @param name null for the last of all names
     private long firstAfter(long pack, @Nullable Slice name, double score) {

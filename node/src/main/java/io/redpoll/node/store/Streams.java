@@ -20,7 +20,7 @@ public final class Streams {
     private static final long CHUNK_BYTES_MAX = Listpack.BYTES_MAX - 1024L;
 
     /// The most names, values and numbers in a chunk of several entries, whatever is configured or loaded. A search for
-    /// an id walks over them, and the replay of one XREADGROUP searches for each entry that was read.
+    /// an id walks over them.
     private static final int CHUNK_ELEMENTS_MAX = 10_000;
 
     /// An entry that is too large for a chunk gets one of its own, which is never copied.
