@@ -61,6 +61,16 @@ final class Ciphers {
     /// @param available suites by their names in Java
     /// @throws IllegalArgumentException with the word that is not valid
     static List<String> ofTls12(String words, List<String> available) {
+        var chosen = ofTls12OrNone(words, available);
+        if (chosen.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "tls-ciphers: none of these is offered, but " + names(byOpenSslName(available)));
+        }
+        return chosen;
+    }
+
+    /// Like [#ofTls12], but empty if none of the suites is available.
+    static List<String> ofTls12OrNone(String words, List<String> available) {
         var all = byOpenSslName(available);
         var chosen = new ArrayList<String>();
         var banned = new HashSet<String>();
@@ -80,9 +90,6 @@ final class Ciphers {
             }
         }
         chosen.removeAll(banned);
-        if (chosen.isEmpty()) {
-            throw new IllegalArgumentException("tls-ciphers: none of these is offered, but " + names(all));
-        }
         return List.copyOf(chosen);
     }
 

@@ -281,15 +281,20 @@ final class TlsFiles {
     static JdkSslContext connecting(TlsConfig config, PeerCertificates certificates) throws TlsException {
         var client = certificates.client();
         try {
+            var available = List.of(suitesOfJdk());
+            var suites = new ArrayList<>(Ciphers.ofTls13(config.cipherSuites(), available));
+            // TLS 1.3 still works if only BoringSSL has the older suites.
+            suites.addAll(Ciphers.ofTls12OrNone(config.ciphers(), available));
             return (JdkSslContext) SslContextBuilder.forClient()
                     .keyManager(new SingleKeyManager(client.key(), client.chain()))
                     .trustManager(SecurityLevel.trust(certificates.authorities(), config.ciphers()))
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
+                    .ciphers(suites, IdentityCipherSuiteFilter.INSTANCE)
                     .endpointIdentificationAlgorithm("")
                     .sessionCacheSize(1) // no session is resumed, and 0 means no limit
                     .build();
-        } catch (SSLException | GeneralSecurityException e) {
+        } catch (IllegalArgumentException | SSLException | GeneralSecurityException e) {
             throw new TlsException(String.valueOf(e.getMessage()), e);
         }
     }

@@ -95,6 +95,21 @@ class TlsReplicationTest {
         }
     }
 
+    @Test
+    void outgoingConnectionsOfferOnlyTheConfiguredSuites() throws IOException {
+        var authority = new TestAuthority(directory, "authority");
+        try (var from = start(authority, "--tls-ciphersuites", "TLS_AES_256_GCM_SHA384");
+                var to = start(authority, "--tls-ciphersuites", "TLS_AES_128_GCM_SHA256");
+                var here = connect(authority, from)) {
+            here.ask("SET key value");
+            here.ask("MIGRATE 127.0.0.1 " + to.port() + " key 0 5000");
+            assertEquals("$value", here.ask("GET key"));
+
+            here.ask("REPLICAOF 127.0.0.1 " + to.port());
+            Await.info(here, "replication", "handshake_failure");
+        }
+    }
+
     private static Node start(TestAuthority authority, String... more) {
         var own = authority.issue("node");
         var client = authority.issue("client of others");

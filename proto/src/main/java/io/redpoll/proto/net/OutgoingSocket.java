@@ -60,9 +60,9 @@ public final class OutgoingSocket extends Socket {
         isEncrypted = true;
         try {
             var encrypted = (SSLSocket) context.context().getSocketFactory().createSocket(this, host, port, true);
-            // Netty applies the configured versions only to its engines.
-            encrypted.setEnabledProtocols(
-                    context.newEngine(ByteBufAllocator.DEFAULT).getEnabledProtocols());
+            var configured = context.newEngine(ByteBufAllocator.DEFAULT); // Netty applies settings only to engines
+            encrypted.setEnabledProtocols(configured.getEnabledProtocols());
+            encrypted.setEnabledCipherSuites(configured.getEnabledCipherSuites());
             encrypted.startHandshake();
             PostHandshakeLimit.requireHeap();
             encrypted.setEnabledProtocols(new String[0]); // refuses a renegotiation
