@@ -12,8 +12,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.ssl.SslContext;
@@ -24,6 +26,7 @@ import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.NodeEntry;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,23 +46,26 @@ public final class PeerChannels {
     private final Supplier<PeerLogin> login;
     private final Supplier<@Nullable SslContext> tls;
     private final Function<String, HostLookups> lookups;
+    private final Consumer<ChannelPipeline> beforeTls;
 
     /// Both suppliers are called for each new connection.
     ///
     /// @param tls returns null if connections do not use TLS
     public PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tls) {
-        this(login, tls, _ -> HostLookups.MEMBERS, true);
+        this(login, tls, _ -> HostLookups.MEMBERS, _ -> {}, true);
     }
 
     private PeerChannels(
             Supplier<PeerLogin> login,
             Supplier<@Nullable SslContext> tls,
             Function<String, HostLookups> lookups,
+            Consumer<ChannelPipeline> beforeTls,
             boolean isBounded) {
         this.isBounded = isBounded;
         this.login = login;
         this.tls = tls;
         this.lookups = lookups;
+        this.beforeTls = beforeTls;
     }
 
     /// For connections without a login and without TLS.
@@ -69,17 +75,22 @@ public final class PeerChannels {
 
     /// Channels with the same TLS settings and another login.
     public PeerChannels as(PeerLogin other) {
-        return new PeerChannels(() -> other, tls, lookups, isBounded);
+        return new PeerChannels(() -> other, tls, lookups, beforeTls, isBounded);
     }
 
     /// Channels that choose the lookups for their host each time that they resolve it. The default is for members.
     public PeerChannels resolvingWith(Function<String, HostLookups> chosen) {
-        return new PeerChannels(login, tls, chosen, isBounded);
+        return new PeerChannels(login, tls, chosen, beforeTls, isBounded);
+    }
+
+    /// Channels whose encrypted connections get a new handler before those for TLS.
+    public PeerChannels beforeTls(Supplier<ChannelHandler> handlers) {
+        return new PeerChannels(login, tls, lookups, pipeline -> pipeline.addLast(handlers.get()), isBounded);
     }
 
     /// Channels without memory limits, for a tool that receives the data of many nodes at once.
     public PeerChannels unbounded() {
-        return new PeerChannels(login, tls, lookups, false);
+        return new PeerChannels(login, tls, lookups, beforeTls, false);
     }
 
     /// The login of new connections.
@@ -128,6 +139,7 @@ public final class PeerChannels {
         var socket = FileDescriptors.newSocket();
         var encryption = tls.get();
         if (encryption != null) {
+            beforeTls.accept(socket.pipeline());
             socket.pipeline()
                     .addLast(
                             new KeyUpdateLimit(),

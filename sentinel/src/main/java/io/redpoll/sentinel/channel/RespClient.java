@@ -29,6 +29,7 @@ public final class RespClient implements AutoCloseable {
 
     private final OutgoingSocket.Streams streams;
     private final InputStream in;
+    private Runnable onClose = () -> {};
 
     /// Connects.
     ///
@@ -39,9 +40,13 @@ public final class RespClient implements AutoCloseable {
             connected.connect(HostLookups.MEMBERS.resolve(host, port, timeoutMs), timeoutMs);
             connected.setSoTimeout(timeoutMs);
             connected.setTcpNoDelay(true);
+            if (tls.toServers() != null) {
+                onClose = HandshakeBackoff.PROCESS.admit(connected.getRemoteSocketAddress());
+            }
             streams = tls.toServer(connected, host, port);
             in = new BufferedInputStream(new Throttled(streams), BUFFER_BYTES);
         } catch (IOException failed) {
+            onClose.run();
             connected.close();
             throw failed;
         }
@@ -137,6 +142,7 @@ public final class RespClient implements AutoCloseable {
 
     @Override
     public void close() {
+        onClose.run();
         try {
             streams.close();
         } catch (IOException alreadyGone) {

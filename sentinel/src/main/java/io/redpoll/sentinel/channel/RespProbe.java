@@ -129,6 +129,7 @@ final class RespProbe implements Probe {
                         protected void initChannel(Channel beginning) {
                             var encrypted = tls.toServers();
                             if (encrypted != null) {
+                                beginning.pipeline().addLast(HandshakeBackoff.PROCESS.newHandler());
                                 beginning.pipeline().addLast(new KeyUpdateLimit(), HandshakeLimit.outgoing());
                                 beginning.pipeline().addLast(new JdkSslHandler(encrypted.newEngine(beginning.alloc())));
                             }

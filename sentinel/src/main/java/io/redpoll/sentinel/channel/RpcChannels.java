@@ -9,6 +9,7 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.redpoll.node.tls.TlsContext;
@@ -89,8 +90,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// How many channels to addresses outside the state may stay open even if the state is full.
     private static final int SPARE_CHANNELS_MIN = 64;
 
-    /// What a probe reads before timers and other connections get a turn. Netty would read and decrypt up to 1 MiB.
-    private static final int TURN_BYTES = 4 << 10;
+    /// A connection reads 4 KiB before timers and other connections get a turn. Netty would read and decrypt 1 MiB.
+    private static final RecvByteBufAllocator SMALL_READS =
+            new FixedRecvByteBufAllocator(4 << 10).maxMessagesPerRead(1);
 
     /// Replaces an address that gRPC refuses, so that its calls fail as for any unknown host (RFC 6761).
     private static final String INVALID_HOST = "address.invalid";
@@ -109,7 +111,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
             .group(LOOP)
             .channelFactory(FileDescriptors::newSocket)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
-            .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(TURN_BYTES).maxMessagesPerRead(1))
+            .option(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READS)
             .option(ChannelOption.TCP_NODELAY, true);
 
     private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
@@ -229,7 +231,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     .withDescription("this sentinel is shutting down")
                     .asRuntimeException();
         }
-        var channel = open(host, port, logins.atSentinels());
+        var channel = open(host, port, peers);
         try {
             return PeersGrpc.newBlockingStub(channel)
                     .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
@@ -428,7 +430,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     if (open != null) {
                         open.channel().shutdown();
                     }
-                    return new Open(login, open(host, port, login), System.nanoTime());
+                    var lasting = peers.as(login).beforeTls(HandshakeBackoff.PROCESS::newHandler);
+                    return new Open(login, open(host, port, lasting), System.nanoTime());
                 })
                 .channel();
         if (isClosed) {
@@ -466,20 +469,20 @@ public final class RpcChannels implements Probes, AutoCloseable {
         }
     }
 
-    private ManagedChannel open(String host, int port, PeerLogin login) {
+    private ManagedChannel open(String host, int port, PeerChannels channels) {
         try {
-            return build(checked(host), port, login);
+            return build(checked(host), port, channels);
         } catch (RuntimeException invalid) { // such as a port that is out of range
-            return build(INVALID_HOST, 1, login);
+            return build(INVALID_HOST, 1, channels);
         }
     }
 
-    private ManagedChannel build(String host, int port, PeerLogin login) {
-        var channel = peers.as(login)
-                .to(host, port)
+    private ManagedChannel build(String host, int port, PeerChannels channels) {
+        var channel = channels.to(host, port)
                 .executor(threads)
                 .eventLoopGroup(LOOP)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
+                .withOption(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READS)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX);
         if (Epoll.isAvailable()) {
             channel.withOption(EpollChannelOption.TCP_USER_TIMEOUT, ACKNOWLEDGEMENT_MS_MAX);

@@ -1,0 +1,108 @@
+package io.redpoll.sentinel.channel;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/// Limits how often a sentinel repeats TLS handshakes with servers whose connections fail or end early. Safe for use by
+/// any thread.
+///
+/// A handshake takes milliseconds on a thread that also runs failovers, so hundreds of such servers would stop them.
+/// These servers share one rate, and each waits for its turn. Other servers never wait.
+final class HandshakeBackoff {
+    static final HandshakeBackoff PROCESS = new HandshakeBackoff(System::nanoTime);
+
+    /// The rate of connections that end early, for all servers together.
+    static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /// So many of them delay nothing.
+    static final int BURST_COUNT = 250;
+
+    /// The longest wait. A connection that has lasted this long is not counted.
+    static final long WAIT_NS_MAX = TimeUnit.MINUTES.toNanos(1);
+
+    private static final int SERVERS_MAX = 4_096;
+
+    private final LongSupplier clockNs;
+
+    /// When each server may get its next handshake, earliest first.
+    @GuardedBy("this")
+    private final SequencedMap<SocketAddress, Long> turnsNs = new LinkedHashMap<>();
+
+    @GuardedBy("this")
+    private long lastTurnNs;
+
+    HandshakeBackoff(LongSupplier clockNs) {
+        this.clockNs = clockNs;
+        lastTurnNs = clockNs.getAsLong() - BURST_COUNT * INTERVAL_NS;
+    }
+
+    /// Call this between connecting and the handshake, so that a refused connection is still noticed at once.
+    ///
+    /// @return must be run once, when the connection ends
+    /// @throws IOException if the server must wait
+    synchronized Runnable admit(SocketAddress server) throws IOException {
+        long nowNs = clockNs.getAsLong();
+        while (!turnsNs.isEmpty() && turnsNs.firstEntry().getValue() - nowNs <= 0) {
+            turnsNs.pollFirstEntry();
+        }
+        if (turnsNs.containsKey(server)) {
+            throw new IOException("the next TLS handshake must wait, because many connections have failed");
+        }
+        return () -> ended(server, nowNs);
+    }
+
+    private synchronized void ended(SocketAddress server, long beganAtNs) {
+        long nowNs = clockNs.getAsLong();
+        if (nowNs - beganAtNs < WAIT_NS_MAX) {
+            long waitNs = Math.max(lastTurnNs - nowNs, -BURST_COUNT * INTERVAL_NS) + INTERVAL_NS;
+            lastTurnNs = nowNs + Math.min(waitNs, WAIT_NS_MAX);
+            turnsNs.putLast(server, lastTurnNs);
+            if (turnsNs.size() > SERVERS_MAX) {
+                turnsNs.pollFirstEntry();
+            }
+        }
+    }
+
+    /// Does the same for one connection of Netty. It must be before the handler for TLS.
+    ChannelHandler newHandler() {
+        return new Admission();
+    }
+
+    private final class Admission extends ChannelDuplexHandler {
+        @Override
+        public void connect(
+                ChannelHandlerContext context, SocketAddress server, SocketAddress local, ChannelPromise promise) {
+            context.connect(server, local).addListener(connecting -> {
+                if (!connecting.isSuccess()) {
+                    promise.tryFailure(connecting.cause());
+                    return;
+                }
+                try {
+                    var end = admit(server);
+                    context.channel().closeFuture().addListener(closed -> end.run());
+                    promise.trySuccess();
+                } catch (IOException refused) {
+                    promise.tryFailure(refused);
+                    context.close();
+                }
+            });
+        }
+
+        /// Netty also reports a connection that was just closed, and TLS would then compute its first message.
+        @Override
+        public void channelActive(ChannelHandlerContext context) {
+            if (context.channel().isActive()) {
+                context.fireChannelActive();
+            }
+        }
+    }
+}

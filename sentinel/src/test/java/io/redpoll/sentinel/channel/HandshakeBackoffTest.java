@@ -1,0 +1,102 @@
+package io.redpoll.sentinel.channel;
+
+import static io.redpoll.sentinel.channel.HandshakeBackoff.BURST_COUNT;
+import static io.redpoll.sentinel.channel.HandshakeBackoff.INTERVAL_NS;
+import static io.redpoll.sentinel.channel.HandshakeBackoff.WAIT_NS_MAX;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+
+class HandshakeBackoffTest {
+    private long nowNs;
+    private final HandshakeBackoff backoff = new HandshakeBackoff(() -> nowNs);
+
+    @Test
+    void failingServersShareOneRateEqually() {
+        var handshakes = new int[400];
+        int intervals = 4_000;
+        for (int i = 0; i < intervals; i++) {
+            nowNs += INTERVAL_NS;
+            for (int port = 0; port < handshakes.length; port++) {
+                handshakes[port] += tryAndFail(port) ? 1 : 0;
+            }
+        }
+
+        var counts = Arrays.stream(handshakes).summaryStatistics();
+        assertTrue(counts.getSum() <= intervals + BURST_COUNT + handshakes.length, counts.toString());
+        assertTrue(counts.getMin() >= intervals / handshakes.length, counts.toString());
+    }
+
+    @Test
+    void serverThatHasNotFailedDoesNotWait() {
+        failWithServers(2 * BURST_COUNT);
+
+        assertTrue(tryAndFail(2 * BURST_COUNT));
+        assertFalse(tryAndFail(2 * BURST_COUNT));
+    }
+
+    @Test
+    void waitHasALimit() {
+        failWithServers(20_000);
+        assertFalse(tryAndFail(19_999));
+
+        nowNs += WAIT_NS_MAX;
+
+        assertTrue(tryAndFail(19_999));
+    }
+
+    @Test
+    void connectionsThatHaveLastedAreNotCounted() throws IOException {
+        var ends = new ArrayList<Runnable>();
+        for (int i = 0; i < 2 * BURST_COUNT; i++) {
+            ends.add(backoff.admit(server(1)));
+        }
+
+        nowNs += WAIT_NS_MAX;
+        ends.forEach(Runnable::run);
+
+        assertTrue(tryAndFail(1));
+    }
+
+    @Test
+    void handlerClosesConnectionsAfterTheBurst() {
+        int connected = 0;
+        for (int i = 0; i < 2 * BURST_COUNT; i++) {
+            var channel = new EmbeddedChannel(backoff.newHandler());
+            boolean isConnected = channel.connect(server(1)).isSuccess();
+            assertEquals(isConnected, channel.isOpen());
+            connected += isConnected ? 1 : 0;
+            channel.finishAndReleaseAll();
+        }
+
+        assertEquals(BURST_COUNT + 1, connected);
+    }
+
+    private void failWithServers(int count) {
+        for (int port = 0; port < count; port++) {
+            assertTrue(tryAndFail(port));
+        }
+    }
+
+    /// Returns whether the handshake was admitted.
+    private boolean tryAndFail(int port) {
+        try {
+            backoff.admit(server(port)).run();
+            return true;
+        } catch (IOException waits) {
+            return false;
+        }
+    }
+
+    private static SocketAddress server(int port) {
+        return InetSocketAddress.createUnresolved("server", port);
+    }
+}
