@@ -1,5 +1,7 @@
 package io.redpoll.sentinel.failover;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.redpoll.proto.cluster.Epochs;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -9,6 +11,7 @@ import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.sentinel.state.Shard;
 import java.util.Collection;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /// One attempt to elect a leader: builds the requests to the nodes and evaluates their answers. Does not send anything
@@ -48,11 +51,17 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     ///
     /// @param sentinel the sentinel's id
     public static Ballot by(String sentinel, Shard shard, long epoch) {
-        // The coordinator's name includes the shard id. This sentinel may have begun epoch 1 in two shards, and a node
-        // that moves between them must not mistake their journals for the same history.
-        // A node that is monitored under two names must not promise one epoch to both.
-        var suffix = shard.plain() ? Integer.toHexString(shard.name().hashCode()) : shard.id();
-        return new Ballot(shard, epoch, sentinel + "/" + suffix);
+        return new Ballot(shard, epoch, sentinel + "/" + uniqueName(shard));
+    }
+
+    /// A sentinel may begin the same epoch in two shards, and a node that moves between them must not mistake their
+    /// journals for the same history. Outside a cluster, one node can have two names, and a name can be used again
+    /// for other nodes.
+    private static String uniqueName(Shard shard) {
+        var nameAndMaster = shard.name() + " " + shard.master().getId();
+        return shard.plain()
+                ? UUID.nameUUIDFromBytes(nameAndMaster.getBytes(UTF_8)).toString()
+                : shard.id();
     }
 
     public PromiseRequest promiseRequest() {

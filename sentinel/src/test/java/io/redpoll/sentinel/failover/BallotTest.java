@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -158,6 +159,20 @@ class BallotTest {
                 .setGranted(true)
                 .setCaughtUp(true)
                 .build();
+    }
+
+    /// Otherwise a replica could take the journal of another master for its own, and keep different data.
+    @Test
+    void epochsOfOtherNamesOrMastersHaveOtherCoordinators() {
+        assertNotEquals(coordinator("mymaster", "a"), coordinator("mymaster", "b"));
+        assertNotEquals(coordinator("Aa", "a"), coordinator("BB", "a"));
+    }
+
+    private static String coordinator(String name, String master) {
+        var entry = ShardEntry.newBuilder().setName(name).setMaster(master).build();
+        var nodes = List.of(NodeEntry.newBuilder().setId(master).build());
+        var shard = new Shard(true, entry, nodes, shard(1, 0).directives());
+        return Ballot.by("sentinel", shard, 2).coordinator();
     }
 
     private static Shard shard(long epoch, int strictReplicas) {
