@@ -81,8 +81,13 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
                 : queued.usedBytes() / QUEUED_BYTES + servedCount.get() + OTHER_DESCRIPTORS;
     }
 
-    private void refuse(Channel socket) {
+    /// Counts a socket that was closed without being served. Safe for any thread.
+    void countRefusal() {
         onRefusal.run();
+    }
+
+    private void refuse(Channel socket) {
+        countRefusal();
         socket.unsafe().closeForcibly(); // it has no event loop yet
     }
 

@@ -15,7 +15,9 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.channel.unix.Socket;
+import io.netty.channel.unix.UnixChannel;
 import io.redpoll.node.config.ConfigException;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
@@ -52,6 +54,9 @@ final class Listeners implements AutoCloseable {
 
     /// The limit of Linux for `sun_path`.
     private static final int UNIX_PATH_BYTES_MAX = 107;
+
+    /// The kernel's buffers for the Unix socket may take this fraction of a memory limit.
+    private static final int UNIX_SHARE = 16;
 
     /// As in Redis. Each address takes a file descriptor.
     private static final int ADDRESSES_MAX = 16;
@@ -226,7 +231,7 @@ final class Listeners implements AutoCloseable {
 
     private Channel bindTcp(String host, int tcpPort, int backlog) throws IOException {
         var address = new InetSocketAddress(host, tcpPort);
-        var bootstrap = bootstrap(backlog)
+        var bootstrap = bootstrap(backlog, accept)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true);
         if (!Epoll.isAvailable()) {
@@ -245,7 +250,8 @@ final class Listeners implements AutoCloseable {
             throw new IOException("unixsocket needs Linux");
         }
         Files.deleteIfExists(path);
-        var bootstrap = bootstrap(backlog).channel(EpollServerDomainSocketChannel.class);
+        var serve = MemoryCeiling.LIMIT_BYTES == 0 ? accept : acceptWithin(MemoryCeiling.LIMIT_BYTES / UNIX_SHARE);
+        var bootstrap = bootstrap(backlog, serve).channel(EpollServerDomainSocketChannel.class);
         var bound = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
                 ? bind(bootstrap, new DomainSocketAddress(path.toString()), "Unix socket " + path)
                 : bindThroughLink(bootstrap, path);
@@ -256,6 +262,18 @@ final class Listeners implements AutoCloseable {
             Files.setPosixFilePermissions(path, permissions(mode));
         }
         return bound;
+    }
+
+    private Consumer<Channel> acceptWithin(long bufferBytesMax) {
+        var budget = new UnixSocketBudget(bufferBytesMax);
+        return channel -> {
+            if (budget.tryAdmit((UnixChannel) channel)) {
+                accept.accept(channel);
+            } else {
+                sockets.countRefusal();
+                channel.close();
+            }
+        };
     }
 
     /// For a path that is too long for the system. Redis binds a short relative path in any `dir`, because it changes
@@ -293,7 +311,7 @@ final class Listeners implements AutoCloseable {
         return permissions;
     }
 
-    private ServerBootstrap bootstrap(int backlog) {
+    private ServerBootstrap bootstrap(int backlog, Consumer<Channel> serve) {
         return new ServerBootstrap()
                 .group(acceptor, loops)
                 .option(ChannelOption.SO_BACKLOG, backlog)
@@ -303,7 +321,7 @@ final class Listeners implements AutoCloseable {
                     protected void initChannel(Channel channel) {
                         sockets.registered(channel);
                         channel.config().setRecvByteBufAllocator(new LoopReadBuffer());
-                        accept.accept(channel);
+                        serve.accept(channel);
                     }
                 });
     }

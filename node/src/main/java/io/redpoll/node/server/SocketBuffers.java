@@ -4,7 +4,10 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.unix.RawUnixChannelOption;
+import io.netty.channel.unix.Socket;
 import io.redpoll.proto.process.MemoryCeiling;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /// The buffers that the kernel keeps for a socket. With cgroup v2, they count towards a container's memory limit.
@@ -14,6 +17,7 @@ final class SocketBuffers {
     private static final RawUnixChannelOption MEMORY = new RawUnixChannelOption("SO_MEMINFO", 1, 55, 6 * Integer.BYTES);
 
     private static final int RECEIVED_OFFSET = 0;
+    private static final int IN_TRANSIT_OFFSET = 2 * Integer.BYTES;
     private static final int UNSENT_OFFSET = 5 * Integer.BYTES;
 
     private SocketBuffers() {}
@@ -28,6 +32,17 @@ final class SocketBuffers {
             counters.clear().order(ByteOrder.nativeOrder());
             return (long) counters.getInt(RECEIVED_OFFSET) + counters.getInt(UNSENT_OFFSET);
         } catch (ChannelException closed) {
+            return 0;
+        }
+    }
+
+    /// The size of the buffers with bytes that the peer of a Unix socket has not read; 0 if it is not known.
+    static int unreadByPeer(Socket unix) {
+        var counters = ByteBuffer.allocate(MEMORY.length()).order(ByteOrder.nativeOrder());
+        try {
+            unix.getRawOpt(MEMORY.level(), MEMORY.optname(), counters);
+            return counters.getInt(IN_TRANSIT_OFFSET);
+        } catch (IOException unsupported) {
             return 0;
         }
     }

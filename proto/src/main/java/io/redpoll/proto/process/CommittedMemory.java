@@ -1,5 +1,6 @@
 package io.redpoll.proto.process;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ final class CommittedMemory implements LongSupplier {
     /// How much running scripts can add to the heap at once. The rest of an unused heap is lent to buffers and to free
     /// space between the data, as long as [MeasuredHeap] keeps the heap from needing it.
     private final long growthBytesMax;
+    private final AtomicLong addedKernelBytes = new AtomicLong();
     private long residentHeapBytes;
     private volatile long socketBytes;
     private volatile long lentHeapBytes;
@@ -40,9 +42,15 @@ final class CommittedMemory implements LongSupplier {
         lentHeapBytes = Math.max(0, heapBytesMax - residentHeapBytes - growthBytesMax);
         return anonymousBytes()
                 + kernelBytes()
+                + addedKernelBytes.get()
                 + collectorBytes()
                 + socketBytes
                 + Math.clamp(heapBytesMax - residentHeapBytes, 0, growthBytesMax);
+    }
+
+    /// See [MemoryCeiling#addKernelBytes(long)]. Safe for any thread.
+    void addKernelBytes(long bytes) {
+        addedKernelBytes.addAndGet(bytes);
     }
 
     /// The kernel's socket buffers in the last measurement. Safe for any thread.

@@ -100,6 +100,13 @@ public final class MemoryCeiling {
         return !PROCESS.hasRoom(PROCESS.bytes / 16) && COMMITTED.socketBytes() > PROCESS.bytes / 32;
     }
 
+    /// Counts memory that the kernel may take for this process, and that no measurement shows.
+    ///
+    /// @param bytes negative to take them back
+    public static void addKernelBytes(long bytes) {
+        COMMITTED.addKernelBytes(bytes);
+    }
+
     /// Whether this much more memory would take the process above [#LIMIT_BYTES].
     public static boolean isAboveLimitWith(long moreBytes) {
         return LIMIT_BYTES > 0 && !PROCESS.hasRoom(moreBytes - (LIMIT_BYTES - PROCESS.bytes));
