@@ -60,6 +60,20 @@ class NodesWithKeysTest {
 
     @Test
     @Needs(TIME)
+    void forgottenReplicaAcceptsFunctionsOnlyAfterAReset() throws IOException {
+        assertEquals("+OK", ask(other, "CLUSTER REPLICATE " + id(owner)));
+        await(other, "DBSIZE", ":1");
+        forget();
+        Await.until("it is forgotten", () -> !ask(other, "CLUSTER NODES").contains("myself,slave"));
+
+        assertEquals("-READONLY You can't write against a read only replica.", ask(other, "FUNCTION FLUSH"));
+
+        assertEquals("+OK", ask(other, "CLUSTER RESET"));
+        assertEquals("+OK", ask(other, "FUNCTION FLUSH"));
+    }
+
+    @Test
+    @Needs(TIME)
     void forgottenMasterKeepsItsKeyAndIsElectedAfterARestart() throws Exception {
         assertEquals("+OK", ask(other, "CLUSTER SETSLOT " + SLOT + " IMPORTING " + id(owner)));
         assertEquals("+OK", ask(owner, "CLUSTER SETSLOT " + SLOT + " MIGRATING " + id(other)));

@@ -134,7 +134,7 @@ public final class Dispatcher implements Runner {
         this.held = new HeldSlots(keyspace.locks(), shared.longCommands());
         this.handoff = new LoopHandoff(shared, held);
         var moving = new MovingKeys(access, shared.keysInTransit());
-        this.router = new Router(state, held, moving, shared.keysInTransit());
+        this.router = new Router(state, shared.journal(), held, moving, shared.keysInTransit());
         this.memory = new MemoryBackPressure(keyspace.evictionLimit());
         this.ready = new ReadyKeys(shared.keyWaits());
         this.execution = new Execution(shared, access, held, recorder, notifier, ready, counters);

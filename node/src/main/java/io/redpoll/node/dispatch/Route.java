@@ -7,6 +7,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.journal.Journal;
 import io.redpoll.proto.bytes.HashSlot;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -217,13 +218,13 @@ final class Route {
     /// @param restrictions the current restrictions, at least one of which stops writes
     /// @param slot the command's slot; [Dispatcher#NO_SLOT] if the command works on more than one
     static @Nullable CommandException checkLeader(
-            int restrictions, int slot, Command command, Session session, ServingState state) {
+            int restrictions, int slot, Command command, Session session, ServingState state, Journal journal) {
         if (session.caller() == Caller.MASTER) {
             return (restrictions & ServingState.STANDS_STILL) == 0 ? null : LATER;
         }
         int others =
                 restrictions & ~ServingState.LONG_COMMAND; // a command that loads a library is a long command itself
-        if (others == (ServingState.CLUSTER | ServingState.FOLLOWER) && isLibraryForNewNode(command, state)) {
+        if (others == (ServingState.CLUSTER | ServingState.FOLLOWER) && isLibraryForNewNode(command, state, journal)) {
             return null;
         }
         if ((restrictions & (ServingState.STANDS_STILL | ServingState.BETWEEN_LEADERS)) != 0) {
@@ -241,9 +242,14 @@ final class Route {
 
     /// Whether this is a FUNCTION command on a node that is in no shard yet. `redis-cli --cluster add-node` copies the
     /// cluster's functions to a new node before the node joins.
-    private static boolean isLibraryForNewNode(Command command, ServingState state) {
+    ///
+    /// A forgotten node is not new. It would write in the epoch of its former master, whose own records it would
+    /// then skip.
+    private static boolean isLibraryForNewNode(Command command, ServingState state, Journal journal) {
         var now = state.slots();
-        return command.name.startsWith("function|") && now.shardOfNode(now.self()) == null;
+        return command.name.startsWith("function|")
+                && now.shardOfNode(now.self()) == null
+                && journal.epochs().epoch() == 0;
     }
 
     private static @Nullable CommandException ask(int slot, Session session, ServingState state, SlotMap slots) {

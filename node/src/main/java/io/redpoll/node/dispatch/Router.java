@@ -8,11 +8,13 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.Session;
+import io.redpoll.node.journal.Journal;
 
 /// Locks the slots of a command, and checks before and after that whether this node may run it. A check that fails
 /// throws the redirection or error of [Route]. Each dispatcher has one instance.
 final class Router {
     private final ServingState state;
+    private final Journal journal;
     private final HeldSlots held;
     private final MovingKeys moving;
     private final KeysInTransit inTransit;
@@ -22,8 +24,9 @@ final class Router {
     /// slot is locked.
     private SlotMap slots;
 
-    Router(ServingState state, HeldSlots held, MovingKeys moving, KeysInTransit inTransit) {
+    Router(ServingState state, Journal journal, HeldSlots held, MovingKeys moving, KeysInTransit inTransit) {
         this.state = state;
+        this.journal = journal;
         this.held = held;
         this.moving = moving;
         this.inTransit = inTransit;
@@ -126,7 +129,7 @@ final class Router {
                 || (restrictions & (ServingState.FOLLOWER | ServingState.LOADING | ServingState.STANDS_STILL)) == 0) {
             return;
         }
-        var refused = Route.checkLeader(restrictions, slot, command, session, state);
+        var refused = Route.checkLeader(restrictions, slot, command, session, state, journal);
         if (refused != null) {
             held.release();
             throw refused;
