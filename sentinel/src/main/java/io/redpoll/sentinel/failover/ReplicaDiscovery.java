@@ -14,12 +14,15 @@ import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /// Finds the id and the replicas of a monitored master, for which `sentinel monitor` has only an address: the replicas
@@ -37,9 +40,6 @@ final class ReplicaDiscovery {
     /// By this time after its start, a master has heard from the replicas that are running.
     private static final int REPLICAS_RETRY_MS_MAX = 2_500;
 
-    private static final Pattern REPLICA = Pattern.compile("(?m)^slave\\d+:ip=([^,]{1,255}),port=(\\d{1,5})");
-    private static final Pattern MASTER = Pattern.compile("(?m)^master_host:(\\S+)\\s+master_port:(\\d{1,5})");
-
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Health health;
@@ -55,30 +55,41 @@ final class ReplicaDiscovery {
         this.events = events;
     }
 
-    /// The addresses that [#explore] would look at. Does not block.
-    List<NodeEntry> candidates(Shard shard) {
+    /// Changes when the addresses do that [#explore] would look at. Does not block.
+    int candidatesHash(Shard shard) {
         var master = shard.master();
         return master.getId().isEmpty() && health.lastObservation(master) != null
-                ? List.of(master)
-                : listedReplicas(shard);
+                ? master.hashCode()
+                : health.info(master).replicasHash();
     }
 
-    /// Sends requests and waits for the replies, so it must not run on the event loop.
-    void explore(Shard shard) throws IOException {
+    /// Sends requests and waits for the replies, so it must not run on the event loop. After [#ANSWER_MS_MAX], it asks
+    /// no further replica.
+    ///
+    /// @param wasSlow whether that happened the last time, so that other replicas should come first now
+    /// @return whether it has taken that long
+    boolean explore(Shard shard, boolean wasSlow) throws IOException {
+        long dueNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS_MAX);
+        BooleanSupplier isSlow = () -> System.nanoTime() - dueNs >= 0;
         if (shard.master().getId().isEmpty()) {
             meetMaster(shard);
-            return;
+            return isSlow.getAsBoolean();
         }
         infoRefusal(shard).filter(this::isNewWarning).ifPresent(text -> events.note(shard.name() + ": " + text));
-        for (var address : listedReplicas(shard)) {
+        var addresses = new ArrayList<>(listedReplicas(shard));
+        if (wasSlow) {
+            Collections.shuffle(addresses);
+        }
+        for (var address : addresses) {
             boolean known = shard.nodes().stream()
                     .anyMatch(node -> node.getHost().equals(address.getHost())
                             && node.getPort() == address.getPort()
                             && !health.of(node, shard).down());
-            if (!known) {
+            if (!known && !isSlow.getAsBoolean()) {
                 meetReplica(shard, address);
             }
         }
+        return isSlow.getAsBoolean();
     }
 
     private boolean isNewWarning(String text) {
@@ -128,8 +139,11 @@ final class ReplicaDiscovery {
             var shards = group.state().shards();
             var refused = master.getRefusedReplicasList().stream()
                     .limit(REPLICAS_MAX)
-                    .map(replica -> at(replica.getHost(), replica.getPort()).toBuilder()
+                    .map(replica -> NodeEntry.newBuilder()
                             .setId(replica.getId())
+                            .setHost(replica.getHost())
+                            .setPort(replica.getPort())
+                            .setPeerPort(replica.getPort())
                             .build());
             Stream.concat(refused, known)
                     .filter(replica ->
@@ -148,7 +162,7 @@ final class ReplicaDiscovery {
     private void learnMasterOf(Shard shard, String replicaId) throws IOException {
         var replica = shard.master();
         var text = shard.name() + ": " + replica.getHost() + ":" + replica.getPort() + " is a replica";
-        var address = masterOf(replica);
+        var address = health.info(replica).master();
         if (address.isEmpty()) {
             return; // its INFO has not been read yet
         }
@@ -221,7 +235,7 @@ final class ReplicaDiscovery {
     }
 
     private Optional<String> infoRefusal(Shard shard) {
-        var info = health.info(shard.master());
+        var info = health.info(shard.master()).text();
         return info.startsWith("-NOPERM")
                 ? refusal(shard.master(), info.substring(1) + ". Check sentinel auth-user for " + shard.name())
                 : Optional.empty();
@@ -237,17 +251,7 @@ final class ReplicaDiscovery {
     }
 
     private List<NodeEntry> listedReplicas(Shard shard) {
-        return REPLICA.matcher(health.info(shard.master()))
-                .results()
-                .limit(REPLICAS_MAX)
-                .map(replica -> at(replica.group(1), Integer.parseInt(replica.group(2))))
-                .toList();
-    }
-
-    /// The address of the master that a replica's INFO names.
-    private Optional<NodeEntry> masterOf(NodeEntry replica) {
-        var master = MASTER.matcher(health.info(replica));
-        return master.find() ? Optional.of(at(master.group(1), Integer.parseInt(master.group(2)))) : Optional.empty();
+        return health.info(shard.master()).replicas();
     }
 
     /// Whether a replica has never had a master.
@@ -258,7 +262,8 @@ final class ReplicaDiscovery {
     /// Whether the master of the monitored node is a new replica, too. If all nodes are configured as replicas, none
     /// leads until the sentinels appoint the monitored one.
     private boolean isMasterNew(Shard shard) {
-        return masterOf(shard.master())
+        return health.info(shard.master())
+                .master()
                 .flatMap(node -> status(shard, node))
                 .filter(ReplicaDiscovery::isNew)
                 .isPresent();
@@ -313,13 +318,5 @@ final class ReplicaDiscovery {
                     + outcome.getReason());
         }
         return outcome.getAccepted();
-    }
-
-    private static NodeEntry at(String host, int port) {
-        return NodeEntry.newBuilder()
-                .setHost(host)
-                .setPort(port)
-                .setPeerPort(port)
-                .build();
     }
 }

@@ -31,7 +31,7 @@ import java.util.function.Function;
 /// The tasks of the group's leader: a [ShardSupervisor] for each shard, a [ReplicaDiscovery] for each monitored
 /// master, and marking nodes as down in the state. While another sentinel leads, only [EarlyRaftElection] runs.
 public final class ShardSupervisors {
-    /// For how many masters nodes are looked for at once. Each search has one connection at a time.
+    /// For how many masters nodes are looked for at once, in each queue. Each search has one connection at a time.
     private static final int EXPLORATIONS_MAX = 8;
 
     private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -53,7 +53,11 @@ public final class ShardSupervisors {
     /// The names of the masters whose nodes are being looked for, or wait for that.
     private final Set<String> exploring = ConcurrentHashMap.newKeySet();
 
+    /// The masters whose last search was slow. They have their own queue, so that they do not delay the others.
+    private final Set<String> slowToExplore = ConcurrentHashMap.newKeySet();
+
     private final Semaphore explorations = new Semaphore(EXPLORATIONS_MAX, true);
+    private final Semaphore slowExplorations = new Semaphore(EXPLORATIONS_MAX, true);
     private final AtomicBoolean onRound = new AtomicBoolean();
     private final Semaphore leaseEnds = new Semaphore(StateLimits.PROCESS.nodesMax() / 4);
     private long roundAtNs;
@@ -122,11 +126,9 @@ public final class ShardSupervisors {
         }
         leases.forgetRemoved();
         supervisors.keySet().removeIf(name -> state.shard(name).isEmpty());
+        slowToExplore.removeIf(name -> state.shard(name).isEmpty());
         var plain = state.shards().stream().filter(Shard::plain).toList();
-        int candidates = plain.stream()
-                .flatMap(shard -> discovery.candidates(shard).stream())
-                .mapToInt(NodeEntry::hashCode)
-                .reduce(0, (hash, next) -> 31 * hash + next);
+        int candidates = plain.stream().mapToInt(discovery::candidatesHash).reduce(0, (hash, next) -> 31 * hash + next);
         if (candidates != explored) {
             news = true;
             plain.forEach(shard -> unwell.add(shard.name()));
@@ -227,18 +229,20 @@ public final class ShardSupervisors {
         }
     }
 
-    /// Each master has its own thread, because silent replicas delay it for a second each.
+    /// Each master has its own thread, because silent replicas delay it.
     private void explore(String name) {
-        explorations.acquireUninterruptibly();
+        boolean wasSlow = slowToExplore.remove(name);
+        var permits = wasSlow ? slowExplorations : explorations;
+        permits.acquireUninterruptibly();
         try {
             var shard = group.state().shard(name).orElse(null);
-            if (shard != null) {
-                discovery.explore(shard);
+            if (shard != null && discovery.explore(shard, wasSlow)) {
+                slowToExplore.add(name);
             }
         } catch (IOException noAgreement) {
             events.note("could not record what was found: " + noAgreement.getMessage());
         } finally {
-            explorations.release();
+            permits.release();
             exploring.remove(name);
         }
     }

@@ -358,10 +358,10 @@ public final class Health implements AutoCloseable {
 
     public record Silence(long ms, long downMs) {}
 
-    /// The text of the last INFO replication from a node outside a cluster; empty if there is none.
-    public String info(NodeEntry node) {
+    /// The last INFO replication from a node outside a cluster; its text is empty if there is none.
+    public ReplicationInfo info(NodeEntry node) {
         var watched = nodes.get(key(node));
-        return watched == null ? "" : watched.info();
+        return watched == null ? ReplicationInfo.NONE : watched.info();
     }
 
     /// Why another sentinel refuses this one, with the directive to change; empty if it does not.

@@ -33,7 +33,7 @@ final class WatchedNode implements AutoCloseable {
     private volatile Shard shard;
     private volatile NodeEntry node;
     private volatile @Nullable Observation observation;
-    private volatile String info = "";
+    private volatile ReplicationInfo info = ReplicationInfo.NONE;
     volatile boolean down;
     volatile boolean objectivelyDown;
     volatile long downSinceNs;
@@ -82,8 +82,8 @@ final class WatchedNode implements AutoCloseable {
         }
         shard = newShard;
         node = newNode;
-        if (info.length() > Probes.infoBytesMax(node, shard)) {
-            info = ""; // until the next reply; otherwise each former master could keep a long one
+        if (info.text().length() > Probes.infoBytesMax(node, shard)) {
+            info = ReplicationInfo.NONE; // until the next reply; otherwise each former master could keep a long one
         }
     }
 
@@ -109,8 +109,8 @@ final class WatchedNode implements AutoCloseable {
     }
 
     private boolean informed(String reply) {
-        boolean isFirst = info.isEmpty();
-        info = reply;
+        boolean isFirst = info.text().isEmpty();
+        info = new ReplicationInfo(reply);
         if (isFirst) {
             onNews.run();
         }
@@ -213,7 +213,7 @@ final class WatchedNode implements AutoCloseable {
     }
 
     /// The last INFO replication. Requested only from nodes outside a cluster, to find their replicas.
-    String info() {
+    ReplicationInfo info() {
         return info;
     }
 
