@@ -364,9 +364,15 @@ public final class ShardMember implements AutoCloseable {
         return following == null ? "" : following.linkError();
     }
 
-    /// Whether this node was the last master that it knows of, and waits for an election.
+    /// Whether this node is not in a cluster, was the last master that it knows of, and waits for an election or for
+    /// its result.
     boolean awaitsElection() {
-        return !withoutLeader().isEmpty();
+        long epoch = data.journal().epochs().epoch();
+        boolean hasMaster = role.isLeading() || master.current() != null;
+        return !hasMaster
+                && epoch > 0
+                && epoch == role.ledEpoch()
+                && !data.state().isClusterEnabled();
     }
 
     List<NodeEntry> refusedReplicas() {
@@ -409,12 +415,10 @@ public final class ShardMember implements AutoCloseable {
                         !checks.wasCurrent() && !hasWholeData() && (following == null || !following.hasLeadersData()));
     }
 
-    /// Returns this node's id if it is not in a cluster, was the leader of the last epoch that it knows, and now waits
-    /// for an election; otherwise empty. Sentinels that have lost their state elect such a node.
+    /// Returns this node's id if it [waits for an election][#awaitsElection()], and has promised no newer epoch;
+    /// otherwise empty. Sentinels that have lost their state elect such a node.
     private String withoutLeader() {
-        long epoch = data.journal().epochs().epoch();
-        boolean wasLast = !role.isLeading() && epoch == role.ledEpoch() && epoch == identity.promisedEpoch();
-        return wasLast && epoch > 0 && !data.state().isClusterEnabled() ? identity.nodeId() : "";
+        return awaitsElection() && role.ledEpoch() == identity.promisedEpoch() ? identity.nodeId() : "";
     }
 
     // Changes of the cluster map.

@@ -107,10 +107,12 @@ final class ReplicaDiscovery {
         var status = observation.status();
         if (status.getClusterEnabled()) {
             clusterRefusal(shard).filter(this::isNewWarning).ifPresent(text -> events.warn(shard.name() + ": " + text));
-        } else if (mayHaveLostWrites(status)) {
-            var master = status(shard, shard.master()).filter(Diagnosis::isLastLeader);
+        } else if (mayHaveLostWrites(status) || awaitsResult(status)) {
+            var master = status(shard, shard.master()).filter(ReplicaDiscovery::isMaster);
             if (master.isPresent()) {
                 learnMaster(shard, shard.master(), master.get(), Stream.empty());
+            } else if (awaitsResult(status)) {
+                learnMasterOf(shard, status.getNodeId());
             }
         } else if (Diagnosis.isLastLeader(status) || (isNew(status) && isMasterNew(shard))) {
             learn(shard, shard.master().toBuilder().setId(status.getNodeId()).build());
@@ -124,15 +126,28 @@ final class ReplicaDiscovery {
         return Diagnosis.isLastLeader(status) && status.getRole() != Role.LEADER && !status.getCaughtUp();
     }
 
-    /// Replaces the node of `sentinel monitor` by a master. If that may have lost writes, its replicas are added at
-    /// once. It lists none in its INFO, because it refuses them until it is elected.
+    /// Whether a node has promised an epoch, and has not been told who leads in it.
+    private static boolean awaitsResult(StatusReply status) {
+        return status.getRole() != Role.LEADER
+                && status.getLeaderId().isEmpty()
+                && status.getPromisedEpoch() > status.getPosition().getEpoch();
+    }
+
+    /// Whether a node is the last master. One that awaits the result of an election counts only after replicas have
+    /// returned to it, because otherwise another node may lead them.
+    private static boolean isMaster(StatusReply status) {
+        return Diagnosis.isLastLeader(status) || (awaitsResult(status) && status.getRefusedReplicasCount() > 0);
+    }
+
+    /// Replaces the node of `sentinel monitor` by a master. If that needs an election with its replicas, they are
+    /// added at once. It lists none in its INFO, because it refuses them until it is elected.
     ///
     /// @param known replicas that the master may not have heard from
     /// @return whether the master is monitored now
     private boolean learnMaster(Shard shard, NodeEntry address, StatusReply master, Stream<NodeEntry> known)
             throws IOException {
         var replicas = new LinkedHashMap<String, NodeEntry>();
-        if (mayHaveLostWrites(master)) {
+        if (mayHaveLostWrites(master) || awaitsResult(master)) {
             if (master.getLinkDownMs() < REPLICAS_RETRY_MS_MAX) {
                 return false;
             }
@@ -166,7 +181,7 @@ final class ReplicaDiscovery {
         if (address.isEmpty()) {
             return; // its INFO has not been read yet
         }
-        var status = status(shard, address.get()).filter(Diagnosis::isLastLeader);
+        var status = status(shard, address.get()).filter(ReplicaDiscovery::isMaster);
         if (status.isEmpty()) {
             if (isNewWarning(shard.name())) {
                 events.note(text + ", and the master that it names does not answer or does not lead");
