@@ -112,7 +112,8 @@ public final class ControlPlane implements AutoCloseable {
         group.listen(new SwitchMaster(id, events));
         group.listen((before, after, entry) -> tickSoon());
         health = new Health(group::state, entry(), channels, events, clock, this::tickSoon);
-        discovery = new GroupDiscovery(this::entry, initial.known(), group, channels, tls, events);
+        discovery =
+                new GroupDiscovery(this::entry, initial.isDiscovered(), initial.known(), group, channels, tls, events);
         var counts = new FailoverCounts(System::currentTimeMillis);
         supervisors = new ShardSupervisors(group, channels, health, events, counts, discovery::authority, clock, id);
         rebalance = new AutoRebalance(group, health, channels, events, clock);

@@ -24,6 +24,11 @@ public record InitialGroup(
         Supplier<List<Member>> present,
         List<Member> known,
         Function<List<String>, Optional<Member>> ownAddress) {
+    /// Whether no list names the members, so that the sentinels must find each other.
+    boolean isDiscovered() {
+        return origin == Origin.DISCOVERY;
+    }
+
     /// The source of the list of members.
     public enum Origin {
         /// There is no list: the sentinel begins as a group of one.

@@ -96,7 +96,7 @@ final class Membership implements StateListener, AutoCloseable {
                 events.note(group.directory().setAside(String.valueOf(damaged.getMessage())));
             }
         }
-        if (isDiscovering()) {
+        if (initial.isDiscovered()) {
             startRaft();
             try {
                 introduce();
@@ -104,10 +104,6 @@ final class Membership implements StateListener, AutoCloseable {
                 // The thread of this object tries again.
             }
         }
-    }
-
-    private boolean isDiscovering() {
-        return initial.origin() == InitialGroup.Origin.DISCOVERY;
     }
 
     /// Starts the Raft member, unless it runs. Without data, a sentinel with a list of members first asks them for
@@ -121,16 +117,16 @@ final class Membership implements StateListener, AutoCloseable {
                 members.stream().filter(member -> !member.equals(group.self())).toList(), initial.leaving(), channels);
         if (group.directory().hasData()) {
             group.start(members, List.of());
-        } else if (isDiscovering()) {
+        } else if (initial.isDiscovered()) {
             group.startAlone(self.get().getId());
         } else {
             group.start(members, groupToEnter());
         }
-        if (isDiscovering()) {
+        if (initial.isDiscovered()) {
             discovery.recover();
             checkOwnAddress();
         }
-        isNew = !isDiscovering() && group.isUnknownToLeader();
+        isNew = !initial.isDiscovered() && group.isUnknownToLeader();
         isStarted = true;
         onStart.run();
         locateSoon();
@@ -160,13 +156,13 @@ final class Membership implements StateListener, AutoCloseable {
     private void step() throws InterruptedException {
         try {
             startRaft();
-            if (isDiscovering()) {
+            if (initial.isDiscovered()) {
                 checkOwnAddress();
             }
             if (hasJoined || !isNew) {
                 discovery.run();
             }
-            if (isDiscovering() ? group.leader().isPresent() : !hasGreeted) {
+            if (initial.isDiscovered() ? group.leader().isPresent() : !hasGreeted) {
                 introduce();
             }
         } catch (IOException | RuntimeException failed) {
@@ -211,14 +207,14 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Makes this sentinel a member, adds it to the state, and proposes its configuration, as far as that is not done.
     private void introduce() throws IOException {
-        if (!isDiscovering() && group.isUnknownToLeader()) {
+        if (!initial.isDiscovered() && group.isUnknownToLeader()) {
             enterGroup();
         }
         if (!group.isUnknownToLeader()) {
             wasAccepted = true;
         }
         if (!group.state().sentinels().contains(self.get())) {
-            if (!isNew && !isDiscovering() && isReplaced()) {
+            if (!isNew && !initial.isDiscovered() && isReplaced()) {
                 throw new IOException("the group has removed this sentinel while it was down");
             }
             // Tools take the entry in the map as proof that the group no longer depends on its former members.

@@ -4,8 +4,12 @@ import static io.redpoll.sentinel.Deployment.ask;
 import static io.redpoll.sentinel.Deployment.monitoring;
 import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.peer.PeerChannels;
+import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
@@ -62,6 +66,47 @@ class SentinelReplacementTest {
         all.awaitOneGroup();
         all.sentinel(port, "same-address", options);
         all.awaitOneGroup();
+    }
+
+    @Test
+    @Needs(TIME)
+    void sentinelThatWasRemovedWithoutMastersJoinsAgain() throws Exception {
+        int master = all.node("");
+        all.sentinels(2, monitoring(master, 2));
+        int port = all.sentinel(Ports.take(), "removed", monitoring(master, 2));
+        all.awaitOneGroup();
+        assertEquals("+OK", ask(port, "SENTINEL REMOVE mymaster"));
+        all.stop(List.of(port));
+        all.tellEach("SENTINEL RESET *", ":0");
+        assertEquals("+OK", ask(all.running().getFirst(), "SENTINEL MONITOR mymaster 127.0.0.1 " + master + " 2"));
+        all.awaitOneGroup();
+
+        all.sentinel(port, "removed", "");
+
+        all.awaitOneGroup();
+        all.awaitMaster(master);
+    }
+
+    @Test
+    @Needs(TIME)
+    void newSentinelCompletesAnElectionThatWasAbandoned() throws Exception {
+        int master = all.node("");
+        int replica = all.replicaOf(master, "");
+        Deployment.await(replica, "INFO replication", "master_link_status:up");
+        ask(master, "SET key value");
+        var channel = PeerChannels.anonymous().to("127.0.0.1", master).build();
+        try {
+            var promise = PromiseRequest.newBuilder().setEpoch(2).setCoordinator("lost");
+            assertTrue(
+                    ShardGrpc.newBlockingStub(channel).promise(promise.build()).getGranted());
+        } finally {
+            channel.shutdownNow();
+        }
+
+        all.sentinels(1, monitoring(master, 1));
+
+        Deployment.await(master, "INFO replication", "connected_slaves:1");
+        assertEquals("$value", ask(master, "GET key"));
     }
 
     /// The election timeout is long, so that a busy machine does not change the leader.

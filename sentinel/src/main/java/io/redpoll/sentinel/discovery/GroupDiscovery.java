@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 /// Finds the other sentinels of the monitored masters, and moves this sentinel to their group if [GroupChoice] says so.
 ///
 /// Addresses come from hello messages and `known-sentinel` lines. A sentinel counts only after it has accepted our
-/// login, and only if it monitors one of our masters. Safe for use by any thread.
+/// login, and only if it monitors one of our masters or has removed us from its group. Safe for use by any thread.
 public final class GroupDiscovery implements AutoCloseable {
     /// How long a group of one listens for others before it changes a master or its replicas.
     private static final long LISTENING_NS = TimeUnit.MILLISECONDS.toNanos(HelloChannels.PERIOD_MS * 3 / 2);
@@ -42,6 +42,7 @@ public final class GroupDiscovery implements AutoCloseable {
     private static final int WARNING_LENGTH_MAX = 1 << 10;
 
     private final String id;
+    private final boolean isDiscovered;
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Events events;
@@ -73,16 +74,19 @@ public final class GroupDiscovery implements AutoCloseable {
     private final SurveyOrder order = new SurveyOrder();
 
     /// @param self returns the entry of this sentinel
+    /// @param isDiscovered whether the group has no configured members, and so is not meant for a cluster
     /// @param configured the addresses of `known-sentinel` lines
     /// @param tls the TLS context for connections to nodes
     public GroupDiscovery(
             Supplier<SentinelEntry> self,
+            boolean isDiscovered,
             List<Member> configured,
             ControlGroup group,
             RpcChannels channels,
             TlsContext tls,
             Events events) {
         this.id = self.get().getId();
+        this.isDiscovered = isDiscovered;
         this.configured = List.copyOf(configured);
         this.group = group;
         this.channels = channels;
@@ -104,7 +108,8 @@ public final class GroupDiscovery implements AutoCloseable {
                 .filter(sender -> !members.contains(sender) && !sender.equals(group.selfAsPeer()))
                 .map(Peer::member)
                 .toList();
-        if (masters.isEmpty()) {
+        boolean mayBeRemoved = isDiscovered && group.leader().isEmpty();
+        if (masters.isEmpty() && !mayBeRemoved) {
             others = List.of();
         } else if (!senders.isEmpty() || beganNs - surveyedAtNs >= SURVEY_PERIOD_NS) {
             surveyedAtNs = beganNs;
@@ -123,7 +128,8 @@ public final class GroupDiscovery implements AutoCloseable {
                 + " has the same id as this one. Remove sentinel myid and the data directory of one of them"));
         others = answers.stream()
                 .filter(answer -> !answer.sentinelId().equals(id) && answer.size() > 0 && !answer.lists(own.self()))
-                .filter(answer -> state.monitorsAnyOf(answer.reply().getMonitoredList()))
+                .filter(answer -> state.monitorsAnyOf(answer.reply().getMonitoredList())
+                        || (isDiscovered && own.peers().stream().anyMatch(answer::lists)))
                 .filter(answer -> !(state.hasCluster() && answer.reply().getHasCluster()))
                 .sorted(Comparator.comparing(GroupView::leads)
                         .thenComparingInt(GroupView::size)
@@ -250,9 +256,10 @@ public final class GroupDiscovery implements AutoCloseable {
     }
 
     /// Forgets the sentinels that are down, even if they are the majority. Does nothing in a group with a cluster map,
-    /// which must never exist twice.
+    /// which must never exist twice, nor in a configured group without masters, which may get one.
     public synchronized void reset() throws IOException, InterruptedException {
-        if (!group.state().hasCluster()) {
+        var state = group.state();
+        if (!state.hasCluster() && (isDiscovered || !state.shards().isEmpty())) {
             lastWarning = "";
             changes.forgetSilentMembers();
         }

@@ -354,7 +354,7 @@ public final class SentinelCommands implements Family {
         var names = shards.stream().map(Shard::name).toList(); // a waiting command keeps no former state
         DeferredWork.reply(call, () -> {
             var deadline = Deadline.after(RESET_SECONDS_MAX, TimeUnit.SECONDS);
-            if (!names.isEmpty()) {
+            if (!names.isEmpty() || state().shards().isEmpty()) {
                 plane.discovery().reset();
             }
             for (var name : names) {
