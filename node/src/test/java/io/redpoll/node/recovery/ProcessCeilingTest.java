@@ -7,9 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -88,9 +91,39 @@ class ProcessCeilingTest {
         }
     }
 
+    @Test
+    void metricsAreRefusedWhileSocketsFillTheContainer() throws IOException {
+        var stat = Files.writeString(directory.resolve("memory.stat"), "anon 1\nsock 000000000\n");
+        int port = Ports.take();
+        var limit = "-Dredpoll.memory-limit=" + (256 << 20);
+        try (var _ = start(List.of("--metrics-port", "" + port), limit, "-Dredpoll.memory-stat=" + stat)) {
+            assertEquals(200, httpStatus(port, "/metrics"));
+
+            Files.writeString(stat, "anon 1\nsock 200000000\n", StandardOpenOption.WRITE);
+
+            Await.until("metrics are refused", () -> httpStatus(port, "/metrics") == 503);
+            assertEquals(200, httpStatus(port, "/health/live"));
+        }
+    }
+
+    private static int httpStatus(int port, String path) throws IOException {
+        var request = (HttpURLConnection)
+                URI.create("http://127.0.0.1:" + port + path).toURL().openConnection();
+        try {
+            return request.getResponseCode();
+        } finally {
+            request.disconnect();
+        }
+    }
+
     private NodeProcess start(String... jvmOptions) throws IOException {
+        return start(List.of(), jvmOptions);
+    }
+
+    private NodeProcess start(List<String> options, String... jvmOptions) throws IOException {
         var command = new ArrayList<>(NodeProcess.launchCommand());
         command.addAll(2, List.of(jvmOptions));
+        command.addAll(options);
         return new NodeProcess(directory, directory.resolve("node.log"), command);
     }
 

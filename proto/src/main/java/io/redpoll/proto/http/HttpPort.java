@@ -1,6 +1,7 @@
 package io.redpoll.proto.http;
 
 import io.netty.handler.ssl.SslContext;
+import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -79,6 +80,9 @@ public final class HttpPort implements AutoCloseable {
             if (!isLoggedIn(exchange, login)) {
                 exchange.setHeader("WWW-Authenticate", BASIC + "realm=\"metrics\"");
                 answer(exchange, 401, new Page(TEXT, "a user and a password are needed\n"));
+            } else if (MemoryCeiling.isFilledBySockets()) {
+                // The kernel keeps an unread page for minutes, even after the connection is closed.
+                answer(exchange, 503, new Page(TEXT, "the buffers of sockets fill the memory\n"));
             } else if (pageRequests.tryAcquire()) {
                 try {
                     sendPage(exchange, pages);
