@@ -17,6 +17,7 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.Rotates;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,30 @@ class MonitoredMasterTest {
         sentinels.propose(
                 ControlEntry.newBuilder().setUnmonitor(Unmonitor.newBuilder().setName("mymaster")));
         Await.until("the master needs no lease any more", () -> replica.hasLeaseEnded);
+    }
+
+    /// Asking all of them in turn would take over three minutes.
+    @Test
+    @Needs(TIME)
+    void silentReplicasDoNotHideTheNodesOfAnotherMaster() throws Exception {
+        int crowdedPort = masterPort + 2;
+        var crowded = sentinels.node(3, crowdedPort);
+        crowded.isClusterEnabled = false;
+        try (var silent = new ServerSocket(0)) {
+            crowded.leadAlone(("slave0:ip=127.0.0.1,port=" + silent.getLocalPort() + "\r\n").repeat(200));
+            for (int i = 0; i < 16; i++) {
+                var name = "crowded-" + i;
+                var entry = monitoring(crowdedPort, false);
+                sentinels.propose(
+                        entry.setMonitor(entry.getMonitor().toBuilder().setName(name)));
+            }
+            Await.until(
+                    "the crowded master is known",
+                    () -> !sentinels.shard("crowded-0").master().getId().isEmpty());
+            try (var _ = silent.accept()) {
+                monitorMasterWithReplica();
+            }
+        }
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
+import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;
@@ -44,15 +45,17 @@ final class ReplicaDiscovery {
     private final RpcChannels channels;
     private final Health health;
     private final Events events;
+    private final MonotonicClock clock;
 
     /// The hash codes of the warnings that were logged.
     private final Set<Integer> warnings = ConcurrentHashMap.newKeySet();
 
-    ReplicaDiscovery(ControlGroup group, RpcChannels channels, Health health, Events events) {
+    ReplicaDiscovery(ControlGroup group, RpcChannels channels, Health health, Events events, MonotonicClock clock) {
         this.group = group;
         this.channels = channels;
         this.health = health;
         this.events = events;
+        this.clock = clock;
     }
 
     /// Changes when the addresses do that [#explore] would look at. Does not block.
@@ -69,8 +72,8 @@ final class ReplicaDiscovery {
     /// @param wasSlow whether that happened the last time, so that other replicas should come first now
     /// @return whether it has taken that long
     boolean explore(Shard shard, boolean wasSlow) throws IOException {
-        long dueNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS_MAX);
-        BooleanSupplier isSlow = () -> System.nanoTime() - dueNs >= 0;
+        long dueNs = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS_MAX);
+        BooleanSupplier isSlow = () -> clock.nowNs() - dueNs >= 0;
         if (shard.master().getId().isEmpty()) {
             meetMaster(shard);
             return isSlow.getAsBoolean();
