@@ -2,6 +2,7 @@ package io.redpoll.node.server;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -51,6 +52,10 @@ final class Listeners implements AutoCloseable {
 
     /// The numbers are Linux's IPPROTO_IPV6 and IPV6_V6ONLY.
     private static final ChannelOption<Integer> ONLY_IPV6 = new IntegerUnixChannelOption("IPV6_V6ONLY", 41, 26);
+
+    /// The numbers are Linux's SOL_SOCKET and SO_PASSRIGHTS.
+    private static final ChannelOption<Integer> ACCEPTS_DESCRIPTORS =
+            new IntegerUnixChannelOption("SO_PASSRIGHTS", 1, 83);
 
     /// The limit of Linux for `sun_path`.
     private static final int UNIX_PATH_BYTES_MAX = 107;
@@ -255,6 +260,7 @@ final class Listeners implements AutoCloseable {
         var bound = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
                 ? bind(bootstrap, new DomainSocketAddress(path.toString()), "Unix socket " + path)
                 : bindThroughLink(bootstrap, path);
+        refuseDescriptors(bound);
         if (!group.isEmpty()) {
             setGroup(path, group);
         }
@@ -262,6 +268,16 @@ final class Listeners implements AutoCloseable {
             Files.setPosixFilePermissions(path, permissions(mode));
         }
         return bound;
+    }
+
+    /// An event loop would have to close the descriptors that a client sends, and that can block for as long as the
+    /// client likes. Accepted sockets inherit the option.
+    private static void refuseDescriptors(Channel listening) {
+        try {
+            listening.config().setOption(ACCEPTS_DESCRIPTORS, 0);
+        } catch (ChannelException unknownOption) {
+            LOG.log(Level.FINE, "Only Linux 6.16 and later can refuse descriptors on a Unix socket", unknownOption);
+        }
     }
 
     private Consumer<Channel> acceptWithin(long bufferBytesMax) {
