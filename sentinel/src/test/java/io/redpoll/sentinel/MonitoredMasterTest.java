@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -109,7 +111,9 @@ class MonitoredMasterTest {
         var crowded = sentinels.node(3, crowdedPort);
         crowded.isClusterEnabled = false;
         try (var silent = new ServerSocket(0)) {
-            crowded.leadAlone(("slave0:ip=127.0.0.1,port=" + silent.getLocalPort() + "\r\n").repeat(200));
+            crowded.leadAlone(IntStream.rangeClosed(1, 200)
+                    .mapToObj(i -> "slave0:ip=127.0.0." + i + ",port=" + silent.getLocalPort() + "\r\n")
+                    .collect(Collectors.joining()));
             for (int i = 0; i < 16; i++) {
                 var name = "crowded-" + i;
                 var entry = monitoring(crowdedPort, false);
