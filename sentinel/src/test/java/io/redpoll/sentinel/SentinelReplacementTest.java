@@ -89,6 +89,24 @@ class SentinelReplacementTest {
 
     @Test
     @Needs(TIME)
+    void sentinelThatReturnsDoesNotBringBackARemovedMaster() throws Exception {
+        int master = all.node("");
+        all.sentinels(2, monitoring(master, 2));
+        int port = all.sentinel(Ports.take(), "removed", monitoring(master, 2));
+        all.awaitOneGroup();
+        assertEquals("+OK", ask(port, "SENTINEL MONITOR other 127.0.0.1 " + all.node("") + " 2"));
+        all.stop(List.of(port));
+        all.tellEach("SENTINEL RESET mymaster", ":1");
+        assertEquals("+OK", ask(all.running().getFirst(), "SENTINEL REMOVE other"));
+
+        all.sentinel(port, "removed", "");
+
+        all.awaitOneGroup();
+        all.tellEach("SENTINEL MASTER other", "-ERR No such master with that name");
+    }
+
+    @Test
+    @Needs(TIME)
     void newSentinelCompletesAnElectionThatWasAbandoned() throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
