@@ -23,13 +23,13 @@ public final class EpochTables {
                         start.offset() == position && start.coordinator().endsWith(FROM_SNAPSHOT));
     }
 
-    /// Whether the last epoch began in another shard of a cluster. In a cluster, the name of an epoch's coordinator has
-    /// the form `sentinel/shard`.
-    private static boolean isOfOtherShard(EpochTable history, String shard) {
-        var last = history.last();
-        return last != null
-                && last.coordinator().matches(".*/[0-9a-f]{40}")
-                && !last.coordinator().endsWith("/" + shard);
+    /// The shard of a cluster in which the last epoch began, unless that is `shard`; otherwise empty. In a cluster,
+    /// the name of an epoch's coordinator ends with `/` and the shard's id.
+    static String otherShard(EpochTable history, String shard) {
+        var coordinator = LeaderCheck.coordinatorOf(history);
+        return coordinator.matches(".*/[0-9a-f]{40}") && !coordinator.endsWith("/" + shard)
+                ? coordinator.substring(coordinator.lastIndexOf('/') + 1)
+                : "";
     }
 
     /// Whether the data that a node found on its disk is a complete, possibly old state of its shard.
@@ -37,7 +37,7 @@ public final class EpochTables {
         return loaded.found()
                 && !loaded.edited()
                 && !loaded.epochs().starts().isEmpty()
-                && !isOfOtherShard(loaded.epochs(), shard);
+                && otherShard(loaded.epochs(), shard).isEmpty();
     }
 
     /// The end of a journal as (epoch, offset).

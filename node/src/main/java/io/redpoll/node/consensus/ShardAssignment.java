@@ -70,7 +70,8 @@ public final class ShardAssignment {
         }
         var refusal = role.refuseFollow(shard.getId(), shard.getEpoch(), target);
         if (refusal == null) {
-            node.follow(target);
+            boolean hasFormerData = node.keys() > 0 && hasCopyOf(map.shard(role.formerShardOfJournal()));
+            node.follow(hasFormerData ? target.replacing() : target);
         } else {
             LOG.log(Level.INFO, "Not following {0}, the master in the cluster map: {1}", new Object[] {target, refusal
             });
@@ -80,7 +81,7 @@ public final class ShardAssignment {
     /// Makes this node the leader without an election, if it has all slots and has never met another node.
     private void leadAlone(SlotMap map) throws IOException {
         if (map.version() == 0 && map.assignedSlots() == HashSlot.COUNT && !role.isLeading()) {
-            role.lead(role.nextEpoch(), role.ownCoordinator());
+            role.lead(role.nextEpoch(), role.ownCoordinator() + "/" + identity.shardId());
         }
     }
 

@@ -157,6 +157,12 @@ public final class ShardRole {
         ledEpoch = epoch;
     }
 
+    /// The former shard in a cluster whose journal this node still has; empty if there is none. That is also so after
+    /// a crash, if the append-only file did not have the data of the new shard yet.
+    String formerShardOfJournal() {
+        return EpochTables.otherShard(journal.epochs(), identity.shardId());
+    }
+
     /// An epoch that is newer than every epoch that this node knows.
     public long nextEpoch() {
         return 1 + Math.max(identity.promisedEpoch(), journal.epochs().epoch());
