@@ -56,11 +56,15 @@ final class Deployment implements AutoCloseable {
     /// @param options as on the command line, each after a space
     int node(String options) throws Exception {
         int port = Ports.take();
-        var own = Files.createDirectories(directory.resolve("node-" + port));
+        var own = Files.createDirectories(directoryOf(port));
         var all = "--port " + port + " --bind 127.0.0.1 --io-threads 1 --dir " + own + options;
         nodeArguments.put(port, List.of(all.split(" ", -1)));
         startNode(port);
         return port;
+    }
+
+    Path directoryOf(int node) {
+        return directory.resolve("node-" + node);
     }
 
     void startNode(int port) throws Exception {

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,6 +24,7 @@ class NodesWithKeysTest {
     private static final int SLOT = 3300;
 
     private Deployment all;
+    private String options = "";
     private int owner;
     private int other;
 
@@ -30,11 +32,11 @@ class NodesWithKeysTest {
     void createCluster(@TempDir Path directory) throws Exception {
         all = new Deployment(directory);
         int sentinel = all.sentinels(1, "").getFirst();
-        var options = " --appendonly yes --cluster-enabled yes --cluster-sentinels 127.0.0.1:" + sentinel;
+        options = " --appendonly yes --cluster-enabled yes --cluster-sentinels 127.0.0.1:" + sentinel;
         owner = all.node(options);
         other = all.node(options);
         assertEquals("+OK", ask(owner, "CLUSTER ADDSLOTSRANGE 0 16383"));
-        meet();
+        meet(other);
         await(owner, "SET b first", "+OK");
         await(other, "ROLE", "master");
     }
@@ -51,7 +53,7 @@ class NodesWithKeysTest {
         await(other, "DBSIZE", ":1");
 
         forget();
-        meet();
+        meet(other);
 
         assertTrue(ask(owner, "CLUSTER REPLICAS " + id(owner)).contains(id(other)));
         ask(owner, "SET c second");
@@ -80,11 +82,60 @@ class NodesWithKeysTest {
         await(owner, "MIGRATE 127.0.0.1 " + other + " b 0 10000", "+OK");
 
         forget();
-        meet();
+        meet(other);
         all.restartNode(other);
 
         await(other, "ROLE", "master");
         assertEquals(":1", ask(other, "DBSIZE"));
+    }
+
+    /// The old files stand in for a crash before the rewrite that follows a full resynchronization.
+    @Test
+    @Needs(TIME)
+    void movedReplicaFollowsItsNewMasterWithTheFilesOfItsFormerShard() throws Exception {
+        int moved = all.node(options);
+        meet(moved);
+        await(moved, "CLUSTER REPLICATE " + id(owner), "+OK");
+        await(moved, "DBSIZE", ":1");
+        await(moved, "INFO persistence", "aof_rewrites:1");
+        await(moved, "INFO persistence", "aof_rewrite_in_progress:0");
+        var files = all.directoryOf(moved).resolve("appendonlydir");
+        var former = Files.createDirectory(files.resolveSibling("former"));
+        all.stopNode(moved);
+        try (var each = Files.list(files)) {
+            for (var file : each.toList()) {
+                Files.copy(file, former.resolve(file.getFileName()));
+            }
+        }
+        all.startNode(moved);
+        await(moved, "CLUSTER REPLICATE " + id(other), "+OK");
+        await(moved, "DBSIZE", ":0");
+        await(moved, "INFO replication", "master_link_status:up");
+
+        all.stopNode(moved);
+        Files.move(files, files.resolveSibling("newer"));
+        Files.move(former, files);
+        all.startNode(moved);
+
+        await(moved, "INFO replication", "master_link_status:up");
+        assertEquals(":0", ask(moved, "DBSIZE"));
+    }
+
+    @Test
+    @Needs(TIME)
+    void masterThatBeganWithAnRdbFileIsElectedAfterAnotherRestart() throws Exception {
+        assertEquals("+OK", ask(owner, "SAVE"));
+        all.stopNode(owner);
+        var files = all.directoryOf(owner).resolve("appendonlydir");
+        Files.move(files, files.resolveSibling("former"));
+        all.startNode(owner);
+        await(owner, "SET c second", "+OK");
+
+        await(owner, "INFO persistence", "aof_rewrites:1");
+        await(owner, "INFO persistence", "aof_rewrite_in_progress:0");
+        all.restartNode(owner);
+
+        await(owner, "GET c", "$second");
     }
 
     @Test
@@ -101,11 +152,11 @@ class NodesWithKeysTest {
     }
 
     /// Repeats the command, because a node ignores it until it has learned that it was forgotten.
-    private void meet() throws IOException {
-        var id = id(other);
+    private void meet(int node) throws IOException {
+        var id = id(node);
         Await.until(
                 "the node has joined",
-                () -> ask(other, "CLUSTER MEET 127.0.0.1 " + owner).equals("+OK")
+                () -> ask(node, "CLUSTER MEET 127.0.0.1 " + owner).equals("+OK")
                         && ask(owner, "CLUSTER NODES").contains(id));
     }
 

@@ -38,6 +38,8 @@ final class RoleEffects implements ShardRole.Node {
     /// The master that this node followed last, even if an election has ended the link; null if it has led since.
     private @Nullable Leader lastMaster;
 
+    private boolean wasLogEdited;
+
     /// @param disconnectClients does nothing in a cluster, or if no sentinels watch this node
     /// @param newRole creates the role whose changes this object carries out
     RoleEffects(
@@ -66,6 +68,11 @@ final class RoleEffects implements ShardRole.Node {
         this.disconnectClients = disconnectClients;
         this.role = newRole.apply(this);
         this.assignment = new ShardAssignment(role, this);
+    }
+
+    /// Notes that the start has found an edited log, whose epochs do not count until it has a new base.
+    void noteEditedLog() {
+        wasLogEdited = true;
     }
 
     @Override
@@ -152,6 +159,10 @@ final class RoleEffects implements ShardRole.Node {
     public void epochBegan() {
         feeds.beginEpoch();
         checks.epochBegan();
+        boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
+        if (wasLogEdited && isFirstEpoch && data.recovery().isAppendOnly()) {
+            data.rewriter().requestNew();
+        }
         if (data.recovery().missingWrites().any()) {
             data.recovery().missingWrites().accept(data.journal().end());
             if (data.recovery().isAppendOnly()) {

@@ -257,6 +257,9 @@ public final class ShardMember implements AutoCloseable {
                 && !gate.config().isInMemory()
                 && !data.recovery().missingWrites().hasSkippedInLoad()
                 && EpochTables.isComplete(loaded, identity.shardId()));
+        if (loaded != null && loaded.edited()) {
+            effects.noteEditedLog();
+        }
         if (!data.state().isClusterEnabled()) {
             writeLease.awaitTerms();
             standalone.resume(role, effects, loaded, gate.config());

@@ -152,9 +152,6 @@ final class StandaloneRole {
             coordinator += EpochTables.FROM_SNAPSHOT;
         }
         role.lead(epoch, coordinator);
-        if (loaded != null && loaded.edited()) {
-            data.rewriter().request();
-        }
     }
 
     /// Whether this node must wait for an election instead of continuing its epoch. In strict mode, a replica that
