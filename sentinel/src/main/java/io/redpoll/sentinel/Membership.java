@@ -142,7 +142,10 @@ final class Membership implements StateListener, AutoCloseable {
             while (!isClosed) {
                 changes.drainPermits();
                 step();
-                if (hasGreeted && group.state().shards().stream().noneMatch(Shard::plain)) {
+                // A member that is removed gets no more changes, so one that may join again must keep looking.
+                if (hasGreeted
+                        && !initial.isDiscovered()
+                        && group.state().shards().stream().noneMatch(Shard::plain)) {
                     changes.acquire();
                 } else {
                     Thread.sleep(RETRY_MS);
