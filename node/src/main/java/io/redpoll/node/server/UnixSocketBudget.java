@@ -18,7 +18,7 @@ import java.util.Queue;
 ///
 /// They count towards the memory limit of this process until the client reads them or closes its end, and nothing can
 /// take them back. So each connection is charged its whole send buffer in advance. A second descriptor shows whether
-/// replies remain after the channel is closed.
+/// replies remain after the channel is closed. It does not show those that a client has spliced into a pipe.
 final class UnixSocketBudget {
     /// The charge for connections in the first half of the budget. The others get small buffers, which are slower.
     static final int LARGE_BYTES = 256 << 10;
