@@ -194,6 +194,30 @@ class MonitoredMasterTest {
     }
 
     @Test
+    @Needs(TIME)
+    void silentMasterIsReplacedInStrictMode() throws Exception {
+        var second = sentinels.node(3, replicaPort + 1);
+        second.isClusterEnabled = false;
+        for (var node : List.of(master, replica, second)) {
+            node.shardId = "a".repeat(40);
+            node.replicateStrictly(master, replica, second);
+        }
+        master.leadAlone("role:master\r\nslave0:ip=127.0.0.1,port=%d\r\nslave1:ip=127.0.0.1,port=%d\r\n"
+                .formatted(replicaPort, replicaPort + 1));
+        replica.copy(master);
+        second.copy(master);
+        monitor();
+        Await.until("all three vote", () -> {
+            var shard = sentinels.shard("mymaster");
+            return shard.strictReplicas() == 1 && shard.voters().size() == 3 && shard.isUnrelated("");
+        });
+
+        master.suspend();
+
+        Await.until("failover", () -> replica.leads() || second.leads());
+    }
+
+    @Test
     void replicaWithTheDataOfAnotherMasterIsNotElected() throws Exception {
         var foreign = sentinels.node(3, replicaPort + 1);
         master.shardId = "a".repeat(40);

@@ -96,6 +96,7 @@ final class Elections implements Election.Coordinator {
         return PromiseReply.newBuilder()
                 .setGranted(true)
                 .setNodeId(status.getNodeId())
+                .setShardId(status.getShardId())
                 .setPosition(status.getPosition())
                 .setCaughtUp(status.getCaughtUp())
                 .setReplicaPriority(ReplicaPriority.of(status))
