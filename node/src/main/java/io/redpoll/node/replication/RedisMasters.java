@@ -75,12 +75,14 @@ final class RedisMasters implements AutoCloseable {
         tls = context;
     }
 
-    /// Creates a link that resumes where the last link ended, if nothing was written here since.
+    /// Creates a link that resumes where the last link ended, if nothing was written or deleted here since.
     ///
     /// @param caughtUp whether the data here is complete, though possibly old
     synchronized PsyncLink link(Leader master, boolean caughtUp, DataLossPolicy dataLoss) {
         var journal = data.journal();
-        boolean isUnchanged = journal.end() == end && journal.epochs().equals(epochs);
+        boolean isUnchanged = journal.end() == end
+                && journal.epochs().equals(epochs)
+                && !data.recovery().missingWrites().any();
         return new PsyncLink(this, master, caughtUp, isUnchanged ? position : RedisPosition.NONE, dataLoss);
     }
 
