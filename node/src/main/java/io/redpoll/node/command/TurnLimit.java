@@ -14,32 +14,51 @@ public final class TurnLimit {
     /// Shorter calls take about a second together, even if 10,000 clients send them.
     private static final long UNCOUNTED_NS_MAX = TimeUnit.MICROSECONDS.toNanos(100);
 
+    /// Commands on data leave the event loop if they are slow, unless their work is underestimated.
+    private static final long UNCOUNTED_DATA_NS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
+
     private static final long RETRY_MS = 1;
 
     /// The time of each command since its calls last had to wait.
     private final Map<Command, AtomicLong> usedNs = new ConcurrentHashMap<>();
 
+    /// Saves most calls the lookup.
+    private volatile boolean isAnyUsedUp;
+
     /// Makes the session wait for a later turn if the command has used up its time.
     ///
     /// @return whether the session waits; it then continues with the same request
     public boolean holdsBack(Session session, Command command) {
-        var used = usedNs.get(command);
-        if (used == null || used.get() <= TURN_NS_MAX) {
+        var used = isAnyUsedUp ? usedNs.get(command) : null;
+        if (used == null || used.get() <= TURN_NS_MAX || !session.connection().sharesThread()) {
             return false;
         }
         session.await(() -> {});
         Runnable retry = () -> {
             usedNs.remove(command, used); // only the first session of a turn starts a new count
+            noteUsedUp();
             session.wake();
         };
         session.connection().schedule(retry, RETRY_MS);
         return true;
     }
 
-    /// Counts a call that has ended.
-    public void count(Command command, long elapsedNs) {
-        if (elapsedNs > UNCOUNTED_NS_MAX) {
-            usedNs.computeIfAbsent(command, _ -> new AtomicLong()).addAndGet(elapsedNs);
+    /// Counts a call that has ended or was refused.
+    public void count(Session session, Command command, long elapsedNs) {
+        if (elapsedNs > UNCOUNTED_NS_MAX
+                && (elapsedNs > UNCOUNTED_DATA_NS_MAX || staysOnLoop(command))
+                && session.connection().sharesThread()
+                && usedNs.computeIfAbsent(command, _ -> new AtomicLong()).addAndGet(elapsedNs) > TURN_NS_MAX) {
+            noteUsedUp();
         }
+    }
+
+    /// Whether a command may be slow without leaving the event loop. EXEC can contain any command.
+    private static boolean staysOnLoop(Command command) {
+        return (!command.isAboutData() || command.group() == Group.TRANSACTIONS) && !command.has(Flag.FAST);
+    }
+
+    private synchronized void noteUsedUp() {
+        isAnyUsedUp = usedNs.values().stream().anyMatch(used -> used.get() > TURN_NS_MAX);
     }
 }

@@ -288,7 +288,7 @@ public final class Dispatcher implements Runner {
     /// @param wakeUps the result of [Pauses#wakeUps()] when the batch began
     private boolean step(Session session, Requests requests, int request, int wakeUps) {
         var command = commands[request];
-        if (hasTurnLimit(session, command) && turnLimit.holdsBack(session, command)) {
+        if (turnLimit.holdsBack(session, command)) {
             return false;
         }
         if (!handoff.prepare(session, command)) {
@@ -343,6 +343,9 @@ public final class Dispatcher implements Runner {
             countHere(session, command, call, failed);
         } else if (isMoved || execution.hasRun()) {
             count(session, command, call, requests, request, mark, failed);
+        } else if (failed) {
+            long beganNs = timer.sinceNs();
+            turnLimit.count(session, command, timer.now() - beganNs); // checking the user's patterns may be slow
         }
         if (session.isAsking() && !command.name.equals("asking") && !session.isQueueing()) {
             session.asking(false);
@@ -353,13 +356,6 @@ public final class Dispatcher implements Runner {
         invalidator.endCommand();
         forgetCaching(session, command);
         return true;
-    }
-
-    /// Commands on data leave the event loop if they are slow. EXEC may not, because it can contain any command.
-    private static boolean hasTurnLimit(Session session, Command command) {
-        return (!command.isAboutData() || command.group() == Group.TRANSACTIONS)
-                && !command.has(Flag.FAST)
-                && session.connection().sharesThread();
     }
 
     private static void awaitRoute(Session session) {
@@ -420,9 +416,7 @@ public final class Dispatcher implements Runner {
         long bytes = requests.end(request) - requests.start(request);
         long beganNs = timer.sinceNs();
         timer.ran(command, call, bytes, session.reply().size() - mark, failed);
-        if (hasTurnLimit(session, command)) {
-            turnLimit.count(command, timer.sinceNs() - beganNs);
-        }
+        turnLimit.count(session, command, timer.sinceNs() - beganNs);
     }
 
     /// Called when a blocked command of this event loop has replied.

@@ -9,6 +9,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.Slab;
@@ -62,6 +63,17 @@ class TurnLimitTest {
         assertTrue(waiting >= 14, waiting + " clients wait");
     }
 
+    @Test
+    void floodOfAnUnderestimatedCommandIsSpreadOverTurns() {
+        dispatch.commands(CommandTable.of(new Reports()));
+        var dispatcher = dispatch.dispatcher();
+        var flood = Stream.generate(() -> client(dispatcher)).limit(20).toList();
+
+        flood.forEach(client -> client.ask("FASTREPORT"));
+
+        assertTrue(flood.getLast().session.isWaiting());
+    }
+
     private ManualLoop.Client client(Dispatcher dispatcher) {
         var client = loop.client(dispatcher);
         client.allowWorkers();
@@ -80,6 +92,12 @@ class TurnLimitTest {
                 .does("Replies at once.")
                 .since("1.0.0", "O(1)")
                 .by(call -> call.reply().ok());
+
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command fastReport = runs("fastreport", Flag.FAST)
+                .does("Keeps its thread for 10 ms, although it counts as fast.")
+                .since("1.0.0", "O(1)")
+                .by(this::longReport);
 
         @Override
         public Group group() {

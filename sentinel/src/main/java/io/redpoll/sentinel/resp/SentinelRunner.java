@@ -76,7 +76,7 @@ final class SentinelRunner implements Runner, DispatchControl {
             run(session, command, requests, done);
             done++;
             long endedNs = System.nanoTime();
-            turnLimit.count(command, endedNs - lastNs);
+            turnLimit.count(session, command, endedNs - lastNs);
             lastNs = endedNs;
             if (session.reply().size() > BATCH_REPLY_BYTES_MAX || endedNs - beganNs > BATCH_NS_MAX) {
                 break;
