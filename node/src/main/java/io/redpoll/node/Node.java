@@ -289,7 +289,7 @@ public final class Node implements AutoCloseable {
         health = new NodeHealth(state, member, shutdown, loops);
         var replicaBroadcast = new ReplicaBroadcast(member);
         member.onSaid(said -> {
-            BusService.take(channels, said);
+            BusService.takeOfMaster(channels, said);
             replicaBroadcast.passOn(said);
         });
         var greeting = new NodeHelloInfo(

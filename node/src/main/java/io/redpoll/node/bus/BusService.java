@@ -24,21 +24,31 @@ public final class BusService extends BusGrpc.BusImplBase {
     private final Consumer<Publication> subscribers;
 
     public BusService(Channels channels) {
-        this(publication -> take(channels, publication));
+        this(publication -> ifCopyFits(publication, () -> publishCopy(channels, publication)));
     }
 
     BusService(Consumer<Publication> subscribers) {
         this.subscribers = subscribers;
     }
 
-    /// Delivers one message to all subscribers on this node. Drops it if the heap has no room for a copy.
-    public static void take(Channels channels, Publication publication) {
+    /// Delivers a message from this node's master to all subscribers here, without delaying the replication for long.
+    public static void takeOfMaster(Channels channels, Publication publication) {
+        ifCopyFits(
+                publication,
+                () -> channels.publishOfMaster(
+                        publication.getChannel().toByteArray(),
+                        publication.getPayload().toByteArray(),
+                        publication.getSharded()));
+    }
+
+    /// Drops the message if the heap has no room for a copy.
+    private static void ifCopyFits(Publication publication, Runnable publishCopy) {
         int bytes = publication.getSerializedSize();
         if (bytes < CHARGED_BYTES_MIN) {
-            publishCopy(channels, publication);
+            publishCopy.run();
         } else if (COPIES.tryCharge(bytes)) {
             try {
-                publishCopy(channels, publication);
+                publishCopy.run();
             } finally {
                 COPIES.release(bytes);
             }

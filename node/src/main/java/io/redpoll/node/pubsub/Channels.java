@@ -61,6 +61,9 @@ public final class Channels {
     /// one command can cause many events.
     private static final int STEPS_AT_ONCE_MAX = 200;
 
+    /// The most work for a master's message before its next write. It is high, because queued messages can be dropped.
+    private static final long STEPS_OF_MASTER_MAX = 10 * Call.STEPS_ON_LOOP_MAX;
+
     private final DeliveryQueue queue = new DeliveryQueue();
     private final LongSupplier unsentBytesMax;
     private final long patternBytesMax;
@@ -138,6 +141,20 @@ public final class Channels {
         queue.add((long) channel.length() + payload.length, () -> deliver(Kind.CHANNEL, name, payload, matches(name)));
     }
 
+    /// Like [#publish(byte[], byte[])] or [#publishInShard(byte[], byte[])], for the thread that applies a master's
+    /// writes. If the patterns take long, a background thread delivers the message, or it is dropped if many wait.
+    public void publishOfMaster(byte[] channel, byte[] message, boolean isSharded) {
+        var name = Name.of(channel);
+        Runnable delivery = isSharded
+                ? () -> deliver(Kind.SHARD_CHANNEL, name, message, List.of())
+                : () -> deliver(Kind.CHANNEL, name, message, matches(name));
+        if (queue.isEmpty() && (isSharded || matchingSteps(channel.length) <= STEPS_OF_MASTER_MAX)) {
+            delivery.run();
+        } else {
+            queue.addOrDrop((long) channel.length + message.length, delivery);
+        }
+    }
+
     /// Delivers a message at once, unless it would overtake queued ones.
     private int publish(Kind kind, Name name, byte[] payload, List<Name> matches) {
         if (queue.isEmpty()) {
@@ -174,11 +191,15 @@ public final class Channels {
 
     /// An estimate of the work to compare a channel's name with all patterns, in units of 100 ns.
     long matchingSteps(Slice channel) {
+        return matchingSteps(channel.length());
+    }
+
+    private long matchingSteps(int channelBytes) {
         long count = patternCount();
         long repeatedMax = COMPARED_BYTES_MAX + Glob.REPEATED_MAX + count * REPEATED_BYTES_MAX;
-        long repeated = Math.min(bytesAfterStars.get() * channel.length(), repeatedMax);
+        long repeated = Math.min(bytesAfterStars.get() * channelBytes, repeatedMax);
         long ofLongPatterns = Math.max(0, patternBytes.get() - count * BYTES_COMPARED_IN_A_STEP) + repeated;
-        return count * (1L + channel.length() / BYTES_COMPARED_IN_A_STEP) + ofLongPatterns / BYTES_COMPARED_IN_A_STEP;
+        return count * (1L + channelBytes / BYTES_COMPARED_IN_A_STEP) + ofLongPatterns / BYTES_COMPARED_IN_A_STEP;
     }
 
     /// An upper limit for the receivers of a keyspace event.

@@ -60,6 +60,13 @@ final class DeliveryQueue {
         });
     }
 
+    /// Like [#add(long, Runnable)], but drops the delivery if it would fill more than half of the queue.
+    synchronized void addOrDrop(long bytes, Runnable delivery) {
+        if (heap.usedBytes() + MESSAGE_HEAP_BYTES + bytes <= BYTES_MAX / 2) {
+            add(bytes, delivery);
+        }
+    }
+
     /// @return false if the message is too large even for the empty queue, or if the node is shutting down
     private synchronized boolean awaitRoom(long bytes) {
         try {

@@ -69,6 +69,25 @@ class ManyPatternsTest {
     }
 
     @Test
+    void messagesOfTheMasterDoNotStopTheReplication() throws IOException {
+        try (var master = TestServers.start();
+                var writer = new RespClient(master.port())) {
+            client.ask("REPLICAOF 127.0.0.1 " + master.port());
+            Await.info(client, "replication", "master_link_status:up");
+            subscribe(VERY_MANY, "K");
+
+            for (int i = 0; i < 20; i++) {
+                writer.ask("PUBLISH " + KEY + " message");
+                writer.ask("INCR count");
+                var count = "$" + (i + 1);
+                Await.until("the write arrives", () -> client.ask("GET count").equals(count));
+            }
+
+            assertEquals(":" + (VERY_MANY + 1), client.ask("PUBSUB NUMPAT"));
+        }
+    }
+
+    @Test
     void blockingCommandDoesNotWaitForItsEvents() throws IOException {
         client.ask("RPUSH " + KEY + " element");
         subscribe(VERY_MANY, "Klg");
