@@ -15,6 +15,7 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -125,6 +126,30 @@ class SentinelReplacementTest {
 
         Deployment.await(master, "INFO replication", "connected_slaves:1");
         assertEquals("$value", ask(master, "GET key"));
+    }
+
+    @Test
+    @Needs(TIME)
+    void masterThatRestartsFromAnRdbFileReplicatesAgain() throws Exception {
+        int master = all.node(" --appendonly yes");
+        int replica = all.replicaOf(master, " --appendonly yes");
+        int sentinel = all.sentinel(Ports.take(), "only", monitoring(master, 1));
+        all.awaitEach("SENTINEL REPLICAS mymaster", "master-link-status, $ok");
+        ask(master, "SET key value");
+        Deployment.await(replica, "GET key", "$value");
+        Deployment.await(replica, "INFO persistence", "aof_rewrites:1");
+        Deployment.await(replica, "INFO persistence", "aof_rewrite_in_progress:0");
+        assertEquals("+OK", ask(master, "SAVE"));
+        all.stop(List.of(sentinel));
+        all.stopNode(master);
+        var files = all.directoryOf(master).resolve("appendonlydir");
+        Files.move(files, files.resolveSibling("former"));
+
+        all.startNode(master);
+        all.sentinel(sentinel, "only", monitoring(master, 1));
+
+        Deployment.await(replica, "INFO replication", "connected_slaves:1");
+        Deployment.await(master, "GET key", "$value");
     }
 
     /// The election timeout is long, so that a busy machine does not change the leader.

@@ -124,7 +124,7 @@ final class StandaloneRole {
                     new Object[] {Long.toString(identity.promisedEpoch()), Long.toString(role.ledEpoch())});
             return;
         }
-        boolean isOld = endsInAnotherEpoch(role.ledEpoch(), loaded);
+        boolean isOld = endsInAnotherEpoch(role.ledEpoch(), loaded) || (hasSentinels() && beginsWithRdbFile(loaded));
         if (isOld) {
             node.caughtUp(false);
         }
@@ -170,6 +170,11 @@ final class StandaloneRole {
     /// higher if REPLICAOF has named a master with a lower one.
     private static boolean endsInAnotherEpoch(long ledEpoch, @Nullable AofLoadResult loaded) {
         return loaded != null && !loaded.edited() && ledEpoch > 0 && loaded.lastEpoch() != ledEpoch;
+    }
+
+    /// Whether the append-only file has no epoch, because it was made from an RDB file of unknown age.
+    private static boolean beginsWithRdbFile(@Nullable AofLoadResult loaded) {
+        return loaded != null && loaded.edited() && loaded.lastEpoch() == 0;
     }
 
     /// Whether this node began its last epoch without a sentinel, and without FAILOVER on another node.
