@@ -305,6 +305,7 @@ public final class Dispatcher implements Runner {
         executing = false;
         execution.begin();
         boolean failed = false;
+        boolean isRefused = false;
         boolean isMoved = false;
         assert notes(session);
         try {
@@ -333,6 +334,7 @@ public final class Dispatcher implements Runner {
                 return false;
             }
             failed = refuse(session, command, mark, e);
+            isRefused = !failed;
         } catch (OffloadException e) {
             reply.truncate(mark);
             held.release();
@@ -343,7 +345,7 @@ public final class Dispatcher implements Runner {
             countHere(session, command, call, failed);
         } else if (isMoved || execution.hasRun()) {
             count(session, command, call, requests, request, mark, failed);
-        } else if (failed) {
+        } else if (isRefused) {
             long beganNs = timer.sinceNs();
             turnLimit.count(session, command, timer.now() - beganNs); // checking the user's patterns may be slow
         }
