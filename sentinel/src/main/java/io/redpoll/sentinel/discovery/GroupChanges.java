@@ -29,14 +29,14 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
 
     /// Enters the group of a leader. If that fails half-way, this sentinel founds a group of one.
     ///
-    /// It brings its masters along, unless that group has removed it. The group may have removed them, too.
-    ///
+    /// @param isReturning whether that group has removed it. It then brings no masters along, because the group may
+    ///     have removed them, too
     /// @throws IOException if this sentinel has stayed in its group
-    void moveTo(GroupView leader) throws IOException, InterruptedException {
+    void moveTo(GroupView leader, boolean isReturning) throws IOException, InterruptedException {
         requireReachableFrom(leader.self().member());
         group.changeGroup(() -> {
             var masters = ownMasters();
-            if (group.agreedPeers().stream().noneMatch(leader::lists)) {
+            if (!isReturning) {
                 for (var entry : masters) {
                     group.commitIn(leader.self(), entry.toBuilder());
                 }

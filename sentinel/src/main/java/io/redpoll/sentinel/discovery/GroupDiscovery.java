@@ -70,6 +70,10 @@ public final class GroupDiscovery implements AutoCloseable {
     @GuardedBy("this")
     private long surveyedAtNs = System.nanoTime() - SURVEY_PERIOD_NS;
 
+    /// The last known members. Ratis stops and forgets them when it learns that this sentinel was removed.
+    @GuardedBy("this")
+    private List<Peer> lastMembers = List.of();
+
     /// Used only during a survey, which holds the lock.
     private final SurveyOrder order = new SurveyOrder();
 
@@ -104,6 +108,7 @@ public final class GroupDiscovery implements AutoCloseable {
             ledAtNs = beganNs;
         }
         var members = group.agreedPeers();
+        lastMembers = members.isEmpty() ? lastMembers : members;
         var senders = hellos.takeSenders().stream()
                 .filter(sender -> !members.contains(sender) && !sender.equals(group.selfAsPeer()))
                 .map(Peer::member)
@@ -129,7 +134,7 @@ public final class GroupDiscovery implements AutoCloseable {
         others = answers.stream()
                 .filter(answer -> !answer.sentinelId().equals(id) && answer.size() > 0 && !answer.lists(own.self()))
                 .filter(answer -> state.monitorsAnyOf(answer.reply().getMonitoredList())
-                        || (isDiscovered && own.peers().stream().anyMatch(answer::lists)))
+                        || (isDiscovered && isOfOwnGroup(answer)))
                 .filter(answer -> !(state.hasCluster() && answer.reply().getHasCluster()))
                 .sorted(Comparator.comparing(GroupView::leads)
                         .thenComparingInt(GroupView::size)
@@ -144,6 +149,10 @@ public final class GroupDiscovery implements AutoCloseable {
         }
     }
 
+    private synchronized boolean isOfOwnGroup(GroupView answer) {
+        return lastMembers.stream().anyMatch(answer::lists);
+    }
+
     /// Returns the answers of the sentinels that are outside the group or have moved, and of their leaders. If there is
     /// no leader here, the members are asked, too.
     private synchronized List<GroupView> survey(List<Member> senders) throws InterruptedException {
@@ -154,6 +163,7 @@ public final class GroupDiscovery implements AutoCloseable {
             unheard.removeAll(group.members());
         } else {
             required.addAll(group.members());
+            lastMembers.forEach(peer -> required.add(peer.member()));
         }
         others.forEach(other -> required.add(other.self().member()));
         required.remove(group.self());
@@ -204,7 +214,7 @@ public final class GroupDiscovery implements AutoCloseable {
 
     private synchronized void moveTo(GroupView leader) throws InterruptedException {
         try {
-            changes.moveTo(leader);
+            changes.moveTo(leader, isOfOwnGroup(leader));
             others = List.of();
             ledAtNs = System.nanoTime();
             changes.removeFormerEntries();
