@@ -5,6 +5,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.LinkedHashMap;
@@ -12,21 +13,21 @@ import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Limits how often a sentinel repeats TLS handshakes with servers whose connections fail or end early. Safe for use by
-/// any thread.
+/// Limits how often a sentinel repeats TLS handshakes that fail. Safe for use by any thread.
 ///
-/// A handshake takes milliseconds on a thread that also runs failovers, so hundreds of such servers would stop them.
-/// These servers share one rate, and each waits for its turn. Other servers never wait.
+/// A handshake takes milliseconds on a thread that also runs failovers, so hundreds of failing servers would stop
+/// them. They share one rate, and each waits for its turn. Connections that end later do not count: a client can
+/// cause that for any node, by monitoring it with a wrong password.
 final class HandshakeBackoff {
     static final HandshakeBackoff PROCESS = new HandshakeBackoff(System::nanoTime);
 
-    /// The rate of connections that end early, for all servers together.
+    /// The rate of failures, for all servers together.
     static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /// So many of them delay nothing.
     static final int BURST_COUNT = 250;
 
-    /// The longest wait. A connection that has lasted this long is not counted.
+    /// The longest wait.
     static final long WAIT_NS_MAX = TimeUnit.MINUTES.toNanos(1);
 
     private static final int SERVERS_MAX = 4_096;
@@ -47,28 +48,25 @@ final class HandshakeBackoff {
 
     /// Call this between connecting and the handshake, so that a refused connection is still noticed at once.
     ///
-    /// @return must be run once, when the connection ends
     /// @throws IOException if the server must wait
-    synchronized Runnable admit(SocketAddress server) throws IOException {
+    synchronized void requireTurn(SocketAddress server) throws IOException {
         long nowNs = clockNs.getAsLong();
         while (!turnsNs.isEmpty() && turnsNs.firstEntry().getValue() - nowNs <= 0) {
             turnsNs.pollFirstEntry();
         }
         if (turnsNs.containsKey(server)) {
-            throw new IOException("the next TLS handshake must wait, because many connections have failed");
+            throw new IOException("the next TLS handshake must wait, because many have failed");
         }
-        return () -> ended(server, nowNs);
     }
 
-    private synchronized void ended(SocketAddress server, long beganAtNs) {
+    /// Notes that a handshake has failed.
+    synchronized void failed(SocketAddress server) {
         long nowNs = clockNs.getAsLong();
-        if (nowNs - beganAtNs < WAIT_NS_MAX) {
-            long waitNs = Math.max(lastTurnNs - nowNs, -BURST_COUNT * INTERVAL_NS) + INTERVAL_NS;
-            lastTurnNs = nowNs + Math.min(waitNs, WAIT_NS_MAX);
-            turnsNs.putLast(server, lastTurnNs);
-            if (turnsNs.size() > SERVERS_MAX) {
-                turnsNs.pollFirstEntry();
-            }
+        long waitNs = Math.max(lastTurnNs - nowNs, -BURST_COUNT * INTERVAL_NS) + INTERVAL_NS;
+        lastTurnNs = nowNs + Math.min(waitNs, WAIT_NS_MAX);
+        turnsNs.putLast(server, lastTurnNs);
+        if (turnsNs.size() > SERVERS_MAX) {
+            turnsNs.pollFirstEntry();
         }
     }
 
@@ -87,8 +85,12 @@ final class HandshakeBackoff {
                     return;
                 }
                 try {
-                    var end = admit(server);
-                    context.channel().closeFuture().addListener(closed -> end.run());
+                    requireTurn(server);
+                    context.pipeline().get(SslHandler.class).handshakeFuture().addListener(handshake -> {
+                        if (!handshake.isSuccess()) {
+                            failed(server);
+                        }
+                    });
                     promise.trySuccess();
                 } catch (IOException refused) {
                     promise.tryFailure(refused);

@@ -29,7 +29,6 @@ public final class RespClient implements AutoCloseable {
 
     private final OutgoingSocket.Streams streams;
     private final InputStream in;
-    private Runnable onClose = () -> {};
 
     /// Connects.
     ///
@@ -40,14 +39,24 @@ public final class RespClient implements AutoCloseable {
             connected.connect(HostLookups.MEMBERS.resolve(host, port, timeoutMs), timeoutMs);
             connected.setSoTimeout(timeoutMs);
             connected.setTcpNoDelay(true);
-            if (tls.toServers() != null) {
-                onClose = HandshakeBackoff.PROCESS.admit(connected.getRemoteSocketAddress());
-            }
-            streams = tls.toServer(connected, host, port);
+            streams = handshake(connected, tls, host, port);
             in = new BufferedInputStream(new Throttled(streams), BUFFER_BYTES);
         } catch (IOException failed) {
-            onClose.run();
             connected.close();
+            throw failed;
+        }
+    }
+
+    private static OutgoingSocket.Streams handshake(OutgoingSocket connected, TlsContext tls, String host, int port)
+            throws IOException {
+        var server = connected.getRemoteSocketAddress();
+        HandshakeBackoff.PROCESS.requireTurn(server);
+        try {
+            return tls.toServer(connected, host, port);
+        } catch (IOException failed) {
+            if (tls.toServers() != null) {
+                HandshakeBackoff.PROCESS.failed(server);
+            }
             throw failed;
         }
     }
@@ -142,7 +151,6 @@ public final class RespClient implements AutoCloseable {
 
     @Override
     public void close() {
-        onClose.run();
         try {
             streams.close();
         } catch (IOException alreadyGone) {

@@ -8,11 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.ArrayList;
 import java.util.Arrays;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 class HandshakeBackoffTest {
@@ -54,23 +55,12 @@ class HandshakeBackoffTest {
     }
 
     @Test
-    void connectionsThatHaveLastedAreNotCounted() throws IOException {
-        var ends = new ArrayList<Runnable>();
-        for (int i = 0; i < 2 * BURST_COUNT; i++) {
-            ends.add(backoff.admit(server(1)));
-        }
-
-        nowNs += WAIT_NS_MAX;
-        ends.forEach(Runnable::run);
-
-        assertTrue(tryAndFail(1));
-    }
-
-    @Test
-    void handlerClosesConnectionsAfterTheBurst() {
+    void handlerClosesConnectionsAfterTheBurst() throws Exception {
         int connected = 0;
         for (int i = 0; i < 2 * BURST_COUNT; i++) {
-            var channel = new EmbeddedChannel(backoff.newHandler());
+            var engine = SSLContext.getDefault().createSSLEngine();
+            engine.setUseClientMode(true);
+            var channel = new EmbeddedChannel(backoff.newHandler(), new SslHandler(engine));
             boolean isConnected = channel.connect(server(1)).isSuccess();
             assertEquals(isConnected, channel.isOpen());
             connected += isConnected ? 1 : 0;
@@ -89,7 +79,8 @@ class HandshakeBackoffTest {
     /// Returns whether the handshake was admitted.
     private boolean tryAndFail(int port) {
         try {
-            backoff.admit(server(port)).run();
+            backoff.requireTurn(server(port));
+            backoff.failed(server(port));
             return true;
         } catch (IOException waits) {
             return false;
