@@ -70,7 +70,7 @@ final class HandshakeBackoff {
         }
     }
 
-    /// Does the same for one connection of Netty. It must be before the handler for TLS.
+    /// Applies this limit to one connection of Netty. The handler must be before the one for TLS.
     ChannelHandler newHandler() {
         return new Admission();
     }
