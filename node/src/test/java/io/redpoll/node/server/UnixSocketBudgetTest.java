@@ -3,13 +3,11 @@ package io.redpoll.node.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.UnixChannel;
@@ -26,8 +24,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
+@EnabledOnOs(OS.LINUX)
 class UnixSocketBudgetTest {
     private final EventLoopGroup loop = EventLoops.make(1, Thread.ofPlatform().factory());
     private final BlockingQueue<UnixChannel> accepted = new LinkedBlockingQueue<>();
@@ -39,7 +40,6 @@ class UnixSocketBudgetTest {
 
     @BeforeEach
     void listen() {
-        assumeTrue(Epoll.isAvailable());
         new ServerBootstrap()
                 .group(loop)
                 .channel(EpollServerDomainSocketChannel.class)
