@@ -103,7 +103,8 @@ class SentinelReplacementTest {
         all.sentinel(port, "removed", "");
 
         all.awaitOneGroup();
-        all.tellEach("SENTINEL MASTER other", "-ERR No such master with that name");
+        // The returning sentinel shows its former state until it has applied the log of the group.
+        all.awaitEach("SENTINEL MASTER other", "-ERR No such master with that name");
     }
 
     @Test
