@@ -44,6 +44,9 @@ import org.junit.jupiter.api.io.TempDir;
 class ControlGroupTest {
     private static final Member SELF = new Member("127.0.0.1", Ports.take(3));
     private static final String LOG_WRITER_STARTS = "SegmentedRaftLogWorker.runWorker";
+    private static final Consumer<Member> CUT_OFF = _ -> {
+        throw Status.UNAVAILABLE.asRuntimeException();
+    };
 
     @TempDir
     Path directory;
@@ -67,12 +70,9 @@ class ControlGroupTest {
         var diskWorks = new CompletableFuture<Boolean>();
         var hangingId = members.getFirst().founder().raftId();
         CodeInjectionForTesting.put(LOG_WRITER_STARTS, (id, _, _) -> hangingId.equals(id) && diskWorks.join());
-        Consumer<Member> cutOff = _ -> {
-            throw Status.UNAVAILABLE.asRuntimeException();
-        };
         try (var hanging = new TestMember(directory, members.get(0), members);
-                var second = new TestMember(directory, members.get(1), members, cutOff);
-                var third = new TestMember(directory, members.get(2), members, cutOff)) {
+                var second = new TestMember(directory, members.get(1), members, CUT_OFF);
+                var third = new TestMember(directory, members.get(2), members, CUT_OFF)) {
             try {
                 Await.until("it is elected", () -> second.group.leader().equals(Optional.of(hanging.group.self())));
                 second.network = _ -> {};
@@ -83,6 +83,30 @@ class ControlGroupTest {
                 diskWorks.complete(true);
                 CodeInjectionForTesting.remove(LOG_WRITER_STARTS);
             }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void memberThatHasMissedItsRemovalNoticesIt() throws Exception {
+        var members = Stream.generate(() -> new Member("127.0.0.1", Ports.take(3)))
+                .limit(3)
+                .toList();
+        Consumer<Member> withoutFirst = recipient -> {
+            if (recipient.equals(members.getFirst())) {
+                CUT_OFF.accept(recipient);
+            }
+        };
+        try (var removed = new TestMember(directory, members.get(0), members, CUT_OFF);
+                var second = new TestMember(directory, members.get(1), members, withoutFirst);
+                var third = new TestMember(directory, members.get(2), members, withoutFirst)) {
+            Await.until("another member leads", () -> second.group.leads() || third.group.leads());
+            second.group.keepOnly(members.subList(1, 3));
+            assertFalse(removed.group.isRemoved());
+
+            removed.network = _ -> {};
+
+            Await.until("it knows of its removal", removed.group::isRemoved);
         }
     }
 
@@ -196,15 +220,12 @@ class ControlGroupTest {
         var members = IntStream.range(port, port + 3)
                 .mapToObj(each -> new Member("127.0.0.1", each))
                 .toList();
-        Consumer<Member> cutOff = _ -> {
-            throw Status.UNAVAILABLE.asRuntimeException();
-        };
         Consumer<Member> withoutFirst = to -> {
             if (to.equals(members.getFirst())) {
-                cutOff.accept(to);
+                CUT_OFF.accept(to);
             }
         };
-        try (var behind = new TestMember(directory, members.get(0), members, cutOff);
+        try (var behind = new TestMember(directory, members.get(0), members, CUT_OFF);
                 var second = new TestMember(directory, members.get(1), members, withoutFirst);
                 var third = new TestMember(directory, members.get(2), members, withoutFirst)) {
             Await.until("another one leads", () -> second.group.leads() || third.group.leads());
