@@ -70,10 +70,6 @@ public final class GroupDiscovery implements AutoCloseable {
     @GuardedBy("this")
     private long surveyedAtNs = System.nanoTime() - SURVEY_PERIOD_NS;
 
-    /// The last known members. Ratis stops and forgets them when it learns that this sentinel was removed.
-    @GuardedBy("this")
-    private List<Peer> lastMembers = List.of();
-
     /// Used only during a survey, which holds the lock.
     private final SurveyOrder order = new SurveyOrder();
 
@@ -108,7 +104,6 @@ public final class GroupDiscovery implements AutoCloseable {
             ledAtNs = beganNs;
         }
         var members = group.agreedPeers();
-        lastMembers = members.isEmpty() ? lastMembers : members;
         var senders = hellos.takeSenders().stream()
                 .filter(sender -> !members.contains(sender) && !sender.equals(group.selfAsPeer()))
                 .map(Peer::member)
@@ -149,8 +144,8 @@ public final class GroupDiscovery implements AutoCloseable {
         }
     }
 
-    private synchronized boolean isOfOwnGroup(GroupView answer) {
-        return lastMembers.stream().anyMatch(answer::lists);
+    private boolean isOfOwnGroup(GroupView answer) {
+        return group.peers().stream().anyMatch(answer::lists);
     }
 
     /// Returns the answers of the sentinels that are outside the group or have moved, and of their leaders. If there is
@@ -163,7 +158,6 @@ public final class GroupDiscovery implements AutoCloseable {
             unheard.removeAll(group.members());
         } else {
             required.addAll(group.members());
-            lastMembers.forEach(peer -> required.add(peer.member()));
         }
         others.forEach(other -> required.add(other.self().member()));
         required.remove(group.self());

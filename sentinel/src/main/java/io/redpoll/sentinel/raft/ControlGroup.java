@@ -403,7 +403,7 @@ public final class ControlGroup implements AutoCloseable {
         return peers().stream().map(Peer::member).toList();
     }
 
-    /// The members of the group; empty if this sentinel has never taken part in one.
+    /// The members of the group; empty if this sentinel has never taken part in one, or has stopped.
     public List<Peer> agreedPeers() {
         try {
             boolean hasEntries = suspendedIn != null || division().getRaftLog().getNextIndex() > 0;
@@ -413,7 +413,9 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
-    private List<Peer> peers() {
+    /// The last known members, also after this sentinel was removed. Unlike [#agreedPeers()], they include those of a
+    /// group that it has only begun to found or to enter.
+    public List<Peer> peers() {
         var configured = configured();
         var running = instance;
         return configured.isEmpty() && running != null ? running.firstPeers : configured;

@@ -107,6 +107,8 @@ class ControlGroupTest {
             removed.network = _ -> {};
 
             Await.until("it knows of its removal", removed.group::isRemoved);
+            removed.group.close();
+            assertEquals(3, removed.group.peers().size(), "it can still ask its former group");
         }
     }
 
