@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -64,11 +65,20 @@ public final class Channels {
     /// The most work for a master's message before its next write. It is high, because queued messages can be dropped.
     private static final long STEPS_OF_MASTER_MAX = 10 * Call.STEPS_ON_LOOP_MAX;
 
+    /// A faster message of a master is not counted, because even a socket full of them takes only seconds.
+    private static final long SLOW_MESSAGE_NS = TimeUnit.MICROSECONDS.toNanos(20);
+
+    /// How long a series of slow messages may delay a master's writes. After that, they get half of the time.
+    private static final long SLOW_SERIES_NS = TimeUnit.MILLISECONDS.toNanos(200);
+
     private final DeliveryQueue queue = new DeliveryQueue();
     private final LongSupplier unsentBytesMax;
     private final long patternBytesMax;
     private final Map<Kind, Map<Name, Set<Subscriber>>> listeners = new EnumMap<>(Kind.class);
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
+
+    /// When a master's writes will have had as much time as its slow messages. Used by the thread that applies them.
+    private long masterIsEvenAtNs = System.nanoTime();
 
     /// The patterns of `listeners` again, for publishers. Walking a hash table takes as long as at its largest size.
     private final Set<Name> patterns = new ConcurrentSkipListSet<>();
@@ -142,14 +152,21 @@ public final class Channels {
     }
 
     /// Like [#publish(byte[], byte[])] or [#publishInShard(byte[], byte[])], for the thread that applies a master's
-    /// writes. If the patterns take long, a background thread delivers the message, or it is dropped if many wait.
+    /// writes. If deliveries take long, a background thread delivers the message, or it is dropped if many wait.
     public void publishOfMaster(byte[] channel, byte[] message, boolean isSharded) {
         var name = Name.of(channel);
         Runnable delivery = isSharded
                 ? () -> deliver(Kind.SHARD_CHANNEL, name, message, List.of())
                 : () -> deliver(Kind.CHANNEL, name, message, matches(name));
-        if (queue.isEmpty() && (isSharded || matchingSteps(channel.length) <= STEPS_OF_MASTER_MAX)) {
+        long beganNs = System.nanoTime();
+        if (queue.isEmpty()
+                && masterIsEvenAtNs - beganNs < SLOW_SERIES_NS
+                && (isSharded || matchingSteps(channel.length) <= STEPS_OF_MASTER_MAX)) {
             delivery.run();
+            long tookNs = System.nanoTime() - beganNs;
+            if (tookNs > SLOW_MESSAGE_NS) {
+                masterIsEvenAtNs = beganNs + Math.max(0, masterIsEvenAtNs - beganNs) + 2 * tookNs;
+            }
         } else {
             queue.addOrDrop((long) channel.length + message.length, delivery);
         }

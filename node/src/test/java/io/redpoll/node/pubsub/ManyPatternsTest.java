@@ -87,6 +87,25 @@ class ManyPatternsTest {
         }
     }
 
+    /// Each message takes some milliseconds, so all together would take minutes.
+    @Test
+    void manyShortMessagesOfTheMasterDoNotStopTheReplication() throws IOException {
+        int count = 40_000;
+        try (var master = TestServers.start();
+                var writer = new RespClient(master.port())) {
+            client.ask("REPLICAOF 127.0.0.1 " + master.port());
+            Await.info(client, "replication", "master_link_status:up");
+            subscribe(VERY_MANY, "K");
+
+            for (int i = 0; i < count; i++) {
+                writer.ask("PUBLISH channel message");
+            }
+            writer.ask("SET key value");
+
+            Await.until("the write arrives", () -> client.ask("GET key").equals("$value"));
+        }
+    }
+
     @Test
     void blockingCommandDoesNotWaitForItsEvents() throws IOException {
         client.ask("RPUSH " + KEY + " element");
