@@ -49,6 +49,11 @@ public final class NodeIdentity {
         return state.coordinator();
     }
 
+    /// Whether this node began its last epoch without a sentinel, and without FAILOVER on another node.
+    public boolean hasAppointedItself() {
+        return coordinator().startsWith(nodeId() + "/");
+    }
+
     /// Promises to refuse all epochs older than this one. An existing promise of the same or a newer epoch stays.
     public synchronized void promise(long epoch, String coordinator) throws IOException {
         if (epoch > state.promisedEpoch()) {

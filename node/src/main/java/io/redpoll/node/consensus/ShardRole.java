@@ -367,6 +367,12 @@ public final class ShardRole {
     public FollowReply follow(FollowRequest request) throws IOException {
         var target = Leader.node(request.getLeaderId(), request.getLeaderHost(), request.getLeaderPort());
         var refusal = refuseFollow(request.getShardId(), request.getEpoch(), target);
+        if (isLeading(request.getEpoch())
+                && identity.hasAppointedItself()
+                && !isOfOtherShard(request.getShardId())
+                && !target.id().equals(identity.nodeId())) {
+            leaveSharedEpoch();
+        }
         // Connect even to the leader of an older epoch: it learns of the promise from this node's Hello, and steps
         // down. Otherwise a failed election would leave this node without a leader forever.
         boolean mayIntroduce = !leading && !node.isFollowing() && !isOfOtherShard(request.getShardId());
@@ -377,6 +383,13 @@ public final class ShardRole {
                 .setFollowing(refusal == null)
                 .setReason(refusal == null ? "" : refusal)
                 .build();
+    }
+
+    /// Called if this node has begun an epoch by itself that the sentinels had given to another node. They can tell
+    /// the data of the two apart only by the epoch. With a newer one, they undo this like any manual promotion.
+    private void leaveSharedEpoch() throws IOException {
+        stepDown("another node leads in epoch " + ledEpoch + ", too");
+        lead(nextEpoch(), ownCoordinator());
     }
 
     /// The reason why this node must not follow a leader; null if it may.
