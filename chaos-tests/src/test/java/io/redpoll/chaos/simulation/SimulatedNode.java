@@ -525,6 +525,11 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     }
 
     @Override
+    public boolean savesUnrelatedData(Leader leader) {
+        return false;
+    }
+
+    @Override
     public void countLost(long bytes) {}
 
     @Override

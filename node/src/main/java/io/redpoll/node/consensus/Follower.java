@@ -76,6 +76,11 @@ public final class Follower {
         /// @param loss what would be lost
         boolean allowsReplacement(Leader leader, String loss) throws IOException, InterruptedException;
 
+        /// Keeps the data in a file, before a leader replaces it that has no history in common with it.
+        ///
+        /// @return false if there was nothing to do, as in a second call
+        boolean savesUnrelatedData(Leader leader) throws InterruptedException;
+
         /// Undoes the writes after a position, and keeps them in a file. Returns false if that is not possible.
         boolean cutTo(long position) throws IOException, InterruptedException;
 
@@ -437,10 +442,12 @@ public final class Follower {
             return;
         }
         var objection = check.accept(welcome, history, leader, mayReplace());
-        if (objection == null) {
-            synchronize(welcome, history);
-        } else {
+        if (objection != null) {
             retryLater(objection);
+        } else if (!mayReplace() && check.commonOffset(history) <= 0 && node.savesUnrelatedData(leader)) {
+            reconnect(); // the leader may have stopped waiting
+        } else {
+            synchronize(welcome, history);
         }
     }
 

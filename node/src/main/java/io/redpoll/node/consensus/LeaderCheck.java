@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// - a leader of another shard;
 /// - an empty leader;
-/// - a leader that has no history in common with the data, unless a sentinel appointed it in a newer epoch;
+/// - a leader that has no history in common with the data, unless a sentinel appointed it in a newer epoch, or
+///   the data has no epoch;
 /// - a full resynchronization that would lose data.
 ///
 /// A leader whose epoch is older than the promised epoch is refused even if this node has no data. An operator who
@@ -118,6 +119,12 @@ public final class LeaderCheck {
                         .formatted(leader.host(), leader.port());
     }
 
+    /// The position up to which the journal here is the same as the leader's; 0 or less if there is none.
+    /// The leader itself reports no common history to a follower that asks for a full copy.
+    long commonOffset(EpochTable history) {
+        return journal.epochs().commonOffset(journal.end(), history, Long.MAX_VALUE);
+    }
+
     /// Returns why following the leader could lose data of this node; null if it cannot.
     private @Nullable String riskToData(Welcome welcome, EpochTable history) {
         long keysHere = keys.getAsLong();
@@ -132,8 +139,7 @@ public final class LeaderCheck {
         // prove that it was elected.
         boolean isElectedSince =
                 welcome.getEpoch() > epoch && !coordinatorOf(history).endsWith(EpochTables.FROM_SNAPSHOT);
-        // Computed here, because the leader reports no common history to a follower that asks for a full copy.
-        long common = journal.epochs().commonOffset(journal.end(), history, Long.MAX_VALUE);
+        long common = commonOffset(history);
         if (common > 0 && common < journal.end() && !isElectedSince && EpochTables.isFromSnapshot(history, common)) {
             return "it was restarted from a file that is older than the data here, which has %d more bytes of writes"
                     .formatted(journal.end() - common);
@@ -141,7 +147,8 @@ public final class LeaderCheck {
         if (!welcome.getFull()) {
             return null;
         }
-        if (common <= 0 && (welcome.getKeys() == 0 || !isElectedSince)) {
+        // Data without an epoch is never elected while the leader runs, so a refusal would last for good.
+        if (common <= 0 && (welcome.getKeys() == 0 || (epoch > 0 && !isElectedSince))) {
             // Without a common history, offsets cannot be compared.
             return "it has no common history with the %d keys here, perhaps because it lost its data"
                     .formatted(keysHere);

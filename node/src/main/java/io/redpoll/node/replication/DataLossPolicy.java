@@ -5,21 +5,23 @@ import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.ReplicationConfig.OnDataLoss;
 import io.redpoll.node.consensus.Leader;
 import io.redpoll.proto.error.ErrorText;
+import io.redpoll.proto.rpc.Position;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /// Decides what a replica does if its master lacks data that the replica has, as after a restart without a file.
 ///
 /// If there are sentinels, the replica keeps its data and serves it, because they elect it. Otherwise nobody would end
 /// that state, so the replica saves its data and follows the master. If it must not or cannot do that, it refuses
-/// reads,
-/// because it knows that its data differs from the master's. Safe for any thread.
+/// reads, because it knows that its data differs from the master's. Safe for any thread.
 final class DataLossPolicy {
     private static final Logger LOG = Logger.getLogger(DataLossPolicy.class.getName());
+    private static final String FILE_PREFIX = "before-resync-";
 
     private final LocalData data;
     private final Supplier<ReplicationConfig> config;
@@ -27,6 +29,9 @@ final class DataLossPolicy {
     private final BooleanSupplier isStrict;
 
     private volatile boolean refusesReads;
+
+    /// The journal position at which unrelated data was last saved; null before that.
+    private volatile @Nullable Position savedAt;
 
     /// @param hasSentinels whether sentinels have watched this node, even if they do not reach it now
     /// @param isStrict in strict mode, only an operator may discard acknowledged writes
@@ -62,7 +67,7 @@ final class DataLossPolicy {
         }
         Path file;
         try {
-            file = data.saver().saveCopy("before-resync-", isStopped);
+            file = data.saver().saveCopy(FILE_PREFIX, isStopped);
         } catch (IOException e) {
             refuseReads();
             throw new IOException(
@@ -75,6 +80,35 @@ final class DataLossPolicy {
                     new Object[] {master, reason, Long.toString(keys), file});
         }
         return file != null;
+    }
+
+    /// Saves the data here before an accepted master replaces it, which has no history in common with it. Nobody knows
+    /// which data is newer then. A failure is only logged, because this node would otherwise stay outdated.
+    ///
+    /// @return false if there are no keys, or if this was tried before
+    boolean savesUnrelatedData(Leader master, BooleanSupplier isStopped) throws InterruptedException {
+        long keys = data.keys();
+        var position = data.position();
+        if (keys == 0 || position.equals(savedAt)) {
+            return false;
+        }
+        try {
+            var file = data.saver().saveCopy(FILE_PREFIX, isStopped);
+            if (file == null) {
+                return true;
+            }
+            LOG.log(
+                    Level.WARNING,
+                    "Saved the {0} keys of this node in {1}, because the data of {2} replaces them",
+                    new Object[] {Long.toString(keys), file, master});
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "Cannot save the {0} keys of this node before the data of {1} replaces them: {2}",
+                    new Object[] {Long.toString(keys), master, ErrorText.of(e)});
+        }
+        savedAt = position;
+        return true;
     }
 
     private void refuseReads() {

@@ -64,6 +64,11 @@ final class FollowerData implements Follower.Node, AutoCloseable {
     }
 
     @Override
+    public boolean savesUnrelatedData(Leader leader) throws InterruptedException {
+        return dataLoss.savesUnrelatedData(leader, () -> isCancelled);
+    }
+
+    @Override
     public boolean cutTo(long position) throws IOException, InterruptedException {
         data.rewriter().cancel();
         while (!data.cuts().awaitTurn(TURN_MS)) {
