@@ -67,8 +67,11 @@ final class Deployment implements AutoCloseable {
         return directory.resolve("node-" + node);
     }
 
-    void startNode(int port) throws Exception {
-        nodes.put(port, InProcessNodes.start(Objects.requireNonNull(nodeArguments.get(port))));
+    /// @param further arguments that override those of the first start
+    void startNode(int port, String... further) throws Exception {
+        var arguments = new ArrayList<>(Objects.requireNonNull(nodeArguments.get(port)));
+        arguments.addAll(List.of(further));
+        nodes.put(port, InProcessNodes.start(arguments));
     }
 
     void restartNode(int port) throws Exception {

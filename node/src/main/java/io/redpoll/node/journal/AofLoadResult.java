@@ -10,6 +10,7 @@ import java.util.List;
 /// @param edited whether the files were edited or written by another server. They can be loaded, but their positions
 ///     mean nothing to other nodes: a follower asks for a full resynchronization, a leader begins a new epoch (newer
 ///     than `lastEpoch`), and both rewrite the file
+/// @param outdated whether the node has run with `appendonly no` since the last record
 /// @param lastEpoch the newest epoch in the files, `edited` or not; 0 for none
 /// @param commands the number of commands that were passed to the sink
 /// @param truncatedBytes how many bytes of an incomplete record were cut off
@@ -20,6 +21,7 @@ public record AofLoadResult(
         long end,
         EpochTable epochs,
         boolean edited,
+        boolean outdated,
         long lastEpoch,
         long commands,
         long truncatedBytes,

@@ -29,7 +29,16 @@ public final class AofLoader {
         if (manifest.isEmpty()) {
             requireNothing();
             return new AofLoadResult(
-                    false, 0, EpochTable.EMPTY, false, 0, 0, 0, List.of(), new AofLoadResult.Files(manifest, 0, false));
+                    false,
+                    0,
+                    EpochTable.EMPTY,
+                    false,
+                    false,
+                    0,
+                    0,
+                    0,
+                    List.of(),
+                    new AofLoadResult.Files(manifest, 0, false));
         }
         var walk = new AofWalk(disk, config, manifest, AofWalk.visiting(sink));
         walk.run();
@@ -42,11 +51,16 @@ public final class AofLoader {
         walk.warnings().forEach(warning -> warnings.add(warning + ", and is loaded as it is"));
         int crc = walk.crc();
         long truncatedBytes = 0;
+        var mark = new OutdatedMark(config, disk);
+        boolean outdated = mark.isSet(manifest);
         var torn = walk.torn();
         if (torn != null) {
             warnings.add(repair(torn));
             if (walk.changedFiles().contains(torn.path())) {
                 AofEdits.markAccepted(disk, torn.path());
+            }
+            if (outdated) {
+                mark.set();
             }
             crc = torn.crc();
             truncatedBytes = torn.bytes();
@@ -57,6 +71,7 @@ public final class AofLoader {
                 walk.position(),
                 edited ? EpochTable.EMPTY : walk.epochs(),
                 edited,
+                outdated,
                 walk.lastEpoch(),
                 walk.commands(),
                 truncatedBytes,

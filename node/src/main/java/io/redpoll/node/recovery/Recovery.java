@@ -19,6 +19,7 @@ import io.redpoll.node.journal.CommandSink;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.JournalException;
+import io.redpoll.node.journal.OutdatedMark;
 import io.redpoll.node.rdb.LoadProgress;
 import io.redpoll.node.rdb.RdbHeader;
 import io.redpoll.node.rdb.RdbLoad;
@@ -144,6 +145,7 @@ public final class Recovery implements AutoCloseable {
         TemporaryFile.deleteAbandoned(disk, config.directory());
         var snapshot = snapshots.get();
         if (!config.appendOnly()) {
+            markOutdated(config);
             if (disk.exists(snapshot.path())) {
                 load(snapshot);
                 goOnFromSnapshot();
@@ -170,11 +172,17 @@ public final class Recovery implements AutoCloseable {
     /// Continues the journal from the position in the RDB file, so that neither this node nor its replicas need a full
     /// resynchronization.
     private void goOnFromSnapshot() {
-        var saved = savedPosition;
-        if (saved != null && saved.owner().equals(positionOwner())) {
+        var saved = savedPosition();
+        if (saved != null) {
             journal.resetTo(saved.offset(), saved.epochs());
             journal.activate();
         }
+    }
+
+    /// The position in the RDB file that was loaded, also as the base of a log; null unless this node has saved it.
+    public @Nullable SavedPosition savedPosition() {
+        var saved = savedPosition;
+        return saved != null && saved.owner().equals(positionOwner()) ? saved : null;
     }
 
     /// The current journal position, to be saved in an RDB file. Called while a snapshot begins.
@@ -272,7 +280,7 @@ public final class Recovery implements AutoCloseable {
         try {
             if (writing != null && !next.appendOnly() && !transitory) {
                 writer = null;
-                writing.switchOff();
+                switchOff(writing);
                 LOG.log(
                         Level.WARNING,
                         "The append-only file is no longer updated. A restart with appendonly yes would load it as it is"
@@ -327,7 +335,23 @@ public final class Recovery implements AutoCloseable {
         if (transitory && writing != null) {
             transitory = false;
             writer = null;
-            writing.switchOff();
+            switchOff(writing);
+        }
+    }
+
+    private void switchOff(AofWriter writing) throws IOException {
+        writing.switchOff();
+        markOutdated(writing.config());
+    }
+
+    private void markOutdated(JournalConfig files) {
+        try {
+            new OutdatedMark(files, disk).set();
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "Cannot mark the append-only file as outdated. Remove it before a start with appendonly yes: {0}",
+                    ErrorText.of(e));
         }
     }
 

@@ -9,7 +9,6 @@ import io.redpoll.node.command.Sessions;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
-import io.redpoll.node.consensus.EpochTables;
 import io.redpoll.node.consensus.Follower;
 import io.redpoll.node.consensus.JournalGate;
 import io.redpoll.node.consensus.Leader;
@@ -38,7 +37,6 @@ import io.redpoll.proto.rpc.LeaseTerms;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PauseReply;
 import io.redpoll.proto.rpc.PauseRequest;
-import io.redpoll.proto.rpc.Position;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.Publication;
@@ -106,8 +104,7 @@ public final class ShardMember implements AutoCloseable {
     private final StandaloneRole standalone;
     private final FeedAdmission admission;
 
-    /// The position in the RDB file from which this node has started; null if there was none.
-    private @Nullable Position snapshotPosition;
+    private StartFiles startFiles = StartFiles.NONE;
 
     private final ServingChecks checks;
     private final Failover failover;
@@ -252,11 +249,8 @@ public final class ShardMember implements AutoCloseable {
     ///
     /// @param loaded what was found on disk; null without an append-only file
     public synchronized void start(@Nullable AofLoadResult loaded) throws IOException {
-        snapshotPosition = loaded == null && data.position().getEpoch() > 0 ? data.position() : null;
-        master.caughtUp(loaded != null
-                && !gate.config().isInMemory()
-                && !data.recovery().missingWrites().hasSkippedInLoad()
-                && EpochTables.isComplete(loaded, identity.shardId()));
+        startFiles = StartFiles.of(loaded, data, identity.shardId(), gate.config());
+        master.caughtUp(startFiles.areComplete());
         if (loaded != null && loaded.edited()) {
             effects.noteEditedLog();
         }
@@ -285,10 +279,12 @@ public final class ShardMember implements AutoCloseable {
     // Requests of sentinels.
 
     synchronized PromiseReply promise(PromiseRequest request) throws IOException {
-        return role.promise(request).toBuilder()
-                .setReplicaPriority(priority())
+        var reply = role.promise(request).toBuilder();
+        if (master.current() == null) {
+            startFiles.endIfUnchanged(data).ifPresent(reply::setFilePosition);
+        }
+        return reply.setReplicaPriority(priority())
                 .setStrict(agreement.replicas() > 0)
-                .setFromSnapshot(data.position().equals(snapshotPosition) && master.current() == null)
                 .setLeaderSilenceMs(lease.silenceMs())
                 .setLease(LeaseRequest.newBuilder().setFromNs(data.time().nowNs()))
                 .build();

@@ -124,7 +124,9 @@ final class StandaloneRole {
                     new Object[] {Long.toString(identity.promisedEpoch()), Long.toString(role.ledEpoch())});
             return;
         }
-        boolean isOld = endsInAnotherEpoch(role.ledEpoch(), loaded) || (hasSentinels() && beginsWithRdbFile(loaded));
+        boolean isOld = endsInAnotherEpoch(role.ledEpoch(), loaded)
+                || (loaded != null && loaded.outdated())
+                || (hasSentinels() && beginsWithRdbFile(loaded));
         if (isOld) {
             node.caughtUp(false);
         }
@@ -162,7 +164,7 @@ final class StandaloneRole {
         if (hasSentinels()) {
             return isOld || strict.isStrict();
         }
-        return isOld && loaded != null && loaded.found() && !hasAppointedItself();
+        return isOld && loaded != null && loaded.found() && !identity.hasAppointedItself();
     }
 
     /// Whether the append-only file does not end in the epoch that this node led: the node was killed between a full
@@ -177,11 +179,6 @@ final class StandaloneRole {
         return loaded != null && loaded.edited() && loaded.lastEpoch() == 0;
     }
 
-    /// Whether this node began its last epoch without a sentinel, and without FAILOVER on another node.
-    private boolean hasAppointedItself() {
-        return identity.coordinator().startsWith(identity.nodeId() + "/");
-    }
-
     /// Whether sentinels have watched this node, even if they do not reach it now. Any thread may ask.
     boolean hasSentinels() {
         var now = last;
@@ -194,7 +191,7 @@ final class StandaloneRole {
         return now != null
                 && now.hasSentinels()
                 && now.ledEpoch() != data.journal().epochs().epoch()
-                && !hasAppointedItself();
+                && !identity.hasAppointedItself();
     }
 
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.

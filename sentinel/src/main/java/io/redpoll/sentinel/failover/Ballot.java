@@ -138,7 +138,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                 .map(reply -> shard.isUnrelated(reply.getShardId())
                         ? reply.toBuilder()
                                 .setCaughtUp(false)
-                                .setFromSnapshot(false)
+                                .clearFilePosition()
                                 .clearKeys()
                                 .build()
                         : reply)

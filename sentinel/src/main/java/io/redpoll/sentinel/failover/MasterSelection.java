@@ -17,8 +17,8 @@ import java.util.Optional;
 /// leads only if the master is back without its data, and no other node has all of it.
 ///
 /// A node that has not caught up cannot lead, because it may be empty or have only a part of a snapshot. There are
-/// three exceptions. A master that has started from its own RDB file leads if it has more than all nodes that have
-/// caught up. In the first election of a new shard no node has data, and the master in the map is chosen. And if
+/// three exceptions. A master that has started from an old or edited file leads if that has more than all nodes that
+/// have caught up. In the first election of a new shard no node has data, and the master in the map is chosen. And if
 /// all nodes of the shard have promised but none has caught up, there is no better node to wait for: all were
 /// restarted without a journal on disk, or a file was edited. Then the node with the most data is chosen; an empty
 /// one only if all are empty.
@@ -40,8 +40,8 @@ public final class MasterSelection {
             return !excludes || ReplicaPriority.of(reply) > 0 || isMaster(reply);
         }
 
-        private boolean isMasterWithSnapshotAfter(Position position, PromiseReply reply) {
-            return isMaster(reply) && reply.getFromSnapshot() && BY_POSITION.compare(reply.getPosition(), position) > 0;
+        private boolean isMasterWithFileAfter(Position position, PromiseReply reply) {
+            return isMaster(reply) && BY_POSITION.compare(reply.getFilePosition(), position) > 0;
         }
 
         private boolean isMaster(PromiseReply reply) {
@@ -60,10 +60,14 @@ public final class MasterSelection {
                 || granted.stream().filter(PromiseReply::getCaughtUp).count() >= electorate.votesNeeded;
     }
 
+    private static Position positionOfData(PromiseReply reply) {
+        return reply.hasFilePosition() ? reply.getFilePosition() : reply.getPosition();
+    }
+
     /// The reply of the chosen node; empty if none of them can lead.
     public static Optional<PromiseReply> among(Collection<PromiseReply> replies, Electorate electorate) {
         var granted = replies.stream().filter(PromiseReply::getGranted).toList();
-        var order = Comparator.comparing(PromiseReply::getPosition, BY_POSITION)
+        var order = Comparator.comparing(MasterSelection::positionOfData, BY_POSITION)
                 .thenComparing(electorate::isMaster)
                 .thenComparingInt(reply -> ReplicaPriority.preference(ReplicaPriority.of(reply)))
                 .thenComparing(PromiseReply::getNodeId, Comparator.reverseOrder());
@@ -74,7 +78,7 @@ public final class MasterSelection {
                     .max(BY_POSITION)
                     .orElseThrow();
             var best = granted.stream()
-                    .filter(reply -> reply.getCaughtUp() || electorate.isMasterWithSnapshotAfter(longest, reply))
+                    .filter(reply -> reply.getCaughtUp() || electorate.isMasterWithFileAfter(longest, reply))
                     .filter(electorate::isEligible)
                     .max(order);
             boolean isMasterBack = granted.stream().anyMatch(electorate::isMaster);

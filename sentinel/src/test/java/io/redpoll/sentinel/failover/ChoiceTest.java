@@ -90,9 +90,9 @@ class ChoiceTest {
 
     @Test
     void masterFromItsSnapshotLeadsOnlyIfItHasMoreThanTheReplicas() {
-        var master = reply("m", 3, 500).toBuilder()
+        var master = reply("m", 0, 0).toBuilder()
                 .setCaughtUp(false)
-                .setFromSnapshot(true)
+                .setFilePosition(Position.newBuilder().setEpoch(3).setOffset(500))
                 .build();
 
         assertEquals("m", choose(master, reply("a", 3, 100)));

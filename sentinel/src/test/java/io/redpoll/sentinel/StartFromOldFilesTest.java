@@ -1,0 +1,129 @@
+package io.redpoll.sentinel;
+
+import static io.redpoll.sentinel.Deployment.ask;
+import static io.redpoll.sentinel.Deployment.await;
+import static io.redpoll.sentinel.Deployment.monitoring;
+import static io.redpoll.testing.Need.TIME;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.redpoll.testing.Needs;
+import io.redpoll.testing.Ports;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A master and its replica start from RDB files, or from append-only files that were edited or switched off.
+@Tag("slow")
+@Needs(TIME)
+class StartFromOldFilesTest {
+    private static final String WITH_LOG = " --appendonly yes";
+
+    private Deployment all;
+    private int master;
+    private int replica;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        all = new Deployment(directory);
+    }
+
+    @AfterEach
+    void stop() {
+        all.close();
+    }
+
+    @Test
+    void masterWithItsRdbFileWinsAgainstAnOutdatedReplica() throws Exception {
+        startPair("", WITH_LOG);
+        int sentinel = startSentinel();
+        all.stopNode(replica);
+        assertEquals("+OK", ask(master, "SET key second"));
+        assertEquals("+OK", ask(master, "SAVE"));
+        all.stop(List.of(sentinel));
+        all.stopNode(master);
+
+        all.startNode(master, "--appendonly", "yes");
+        all.startNode(replica);
+        all.sentinel(sentinel, "only", monitoring(master, 1));
+
+        await(replica, "GET key", "$second");
+    }
+
+    @Test
+    void replicaWithoutEpochsFollowsAMasterThatBeganWithAnRdbFile() throws Exception {
+        startPair("", "");
+        all.stop(List.of(startSentinel()));
+        assertEquals("+OK", ask(master, "SAVE"));
+        assertEquals("+OK", ask(replica, "SAVE"));
+        all.stopNode(replica);
+        all.restartNode(master);
+        await(master, "SET key second", "+OK");
+
+        all.startNode(replica, "--appendonly", "yes");
+
+        await(replica, "GET key", "$second");
+        assertEquals(1, countSavedCopies(replica));
+    }
+
+    @Test
+    void formerMasterWithAnEditedLogFollowsItsSuccessor() throws Exception {
+        startPair(WITH_LOG, WITH_LOG);
+        startSentinel();
+        assertEquals("+OK", ask(all.running().getFirst(), "SENTINEL SET mymaster down-after-milliseconds 500"));
+        all.stopNode(master);
+        await(replica, "SET key second", "+OK");
+        Files.writeString(
+                all.directoryOf(master).resolve("appendonlydir/appendonly.aof.1.incr.aof"),
+                "*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$6\r\nedited\r\n",
+                StandardOpenOption.APPEND);
+
+        all.startNode(master);
+
+        await(master, "GET key", "$second");
+        all.awaitMaster(replica);
+        assertEquals(1, countSavedCopies(master));
+    }
+
+    @Test
+    void replicaRefusesAMasterWhoseLogWasSwitchedOff() throws Exception {
+        startPair(WITH_LOG, WITH_LOG + " --replica-on-master-data-loss refuse");
+        assertEquals("+OK", ask(master, "CONFIG SET appendonly no"));
+        assertEquals("+OK", ask(master, "SET key second"));
+        await(replica, "GET key", "$second");
+
+        all.restartNode(master);
+
+        await(replica, "INFO replication", "older than the data here");
+    }
+
+    private void startPair(String ofMaster, String ofReplica) throws Exception {
+        master = all.node(ofMaster);
+        replica = all.replicaOf(master, ofReplica);
+        assertEquals("+OK", ask(master, "SET key first"));
+        await(replica, "GET key", "$first");
+        if (ofReplica.contains(WITH_LOG)) {
+            await(replica, "INFO persistence", "aof_rewrites:1");
+            await(replica, "INFO persistence", "aof_rewrite_in_progress:0");
+        }
+    }
+
+    private int startSentinel() throws Exception {
+        int port = all.sentinel(Ports.take(), "only", monitoring(master, 1));
+        all.awaitEach("SENTINEL REPLICAS mymaster", "master-link-status, $ok");
+        return port;
+    }
+
+    private long countSavedCopies(int node) throws IOException {
+        try (var files = Files.list(all.directoryOf(node))) {
+            return files.filter(file -> file.getFileName().toString().startsWith("before-resync-"))
+                    .count();
+        }
+    }
+}
