@@ -11,7 +11,7 @@ import java.util.logging.Logger;
 /// Takes a snapshot and sends it to a follower, on a thread that may wait. If writers add too many records to the
 /// snapshot before a slow follower takes them, the feed ends.
 ///
-/// @param timeoutNs how long a follower that does not read may keep other snapshots waiting
+/// @param timeoutNs how long a follower may not read; no other snapshot can begin meanwhile
 record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeoutNs) {
     private static final Logger LOG = Logger.getLogger(SnapshotSender.class.getName());
     private static final int BATCH_BYTES = 256 << 10;
@@ -96,7 +96,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
             } else if (replica.stalledNs() > CHECK_NS && data.cuts().isAwaited()) {
                 // The command that blocks the event loop may be the one that waits for this snapshot to end.
                 feed.end("a command needs a snapshot of its own");
-            } else if (data.time().nowNs() - beganNs > timeoutNs && data.cuts().isAwaited()) {
+            } else if (data.time().nowNs() - beganNs > timeoutNs) {
                 feed.end("the follower has not read the snapshot within repl-timeout");
             } else {
                 data.time().parkNs(this, CHECK_NS);

@@ -145,6 +145,23 @@ class ReplicaLimitsTest {
 
     @Test
     @Needs(TIME)
+    void replicaThatDoesNotReadDoesNotStopSavePoints() throws Exception {
+        try (var node = TestServers.start("--repl-timeout", "1");
+                var hostile = new TestPeer(node.port());
+                var client = new RespClient(node.port())) {
+            client.ask("SETRANGE k 30000000 x");
+            ReplicationGrpc.newBlockingV2Stub(hostile.channel).stream().write(hello(0));
+            Await.info(client, "stats", "sync_full:1");
+
+            assertEquals("+OK", client.ask("CONFIG SET save \"1 1\""));
+
+            Await.info(client, "replication", "connected_slaves:0");
+            Await.info(client, "persistence", "rdb_changes_since_last_save:0");
+        }
+    }
+
+    @Test
+    @Needs(TIME)
     void replicaThatDoesNotReadDoesNotDelayTheFinalSnapshot(@TempDir Path directory) throws Exception {
         try (var node = new NodeProcess(directory, "--repl-timeout", "600");
                 var hostile = new TestPeer(node.port);
