@@ -13,6 +13,8 @@ import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -103,6 +105,27 @@ class ProcessCeilingTest {
 
             Await.until("metrics are refused", () -> httpStatus(port, "/metrics") == 503);
             assertEquals(200, httpStatus(port, "/health/live"));
+        }
+    }
+
+    /// Each client may keep a whole send buffer of the kernel, even after it was disconnected.
+    @Test
+    void containerLimitsTheClientsOfTheUnixSocket() throws IOException {
+        var address = UnixDomainSocketAddress.of(directory.resolve("s"));
+        var clients = new ArrayList<SocketChannel>();
+        var options = List.of("--unixsocket", address.getPath().toString());
+        try (var node = start(options, "-Dredpoll.memory-limit=" + (256 << 20));
+                var client = new RespClient(node.port)) {
+            for (int i = 0; i < 800; i++) {
+                clients.add(SocketChannel.open(address));
+            }
+
+            Await.until("some are refused", () -> client.info("rejected_connections") > 0);
+            assertTrue(client.info("connected_clients") > 500);
+        } finally {
+            for (var client : clients) {
+                client.close();
+            }
         }
     }
 
