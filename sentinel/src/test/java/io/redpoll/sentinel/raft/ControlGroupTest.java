@@ -44,9 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ControlGroupTest {
     private static final Member SELF = new Member("127.0.0.1", Ports.take(3));
     private static final String LOG_WRITER_STARTS = "SegmentedRaftLogWorker.runWorker";
-    private static final Consumer<Member> CUT_OFF = _ -> {
-        throw Status.UNAVAILABLE.asRuntimeException();
-    };
 
     @TempDir
     Path directory;
@@ -71,8 +68,8 @@ class ControlGroupTest {
         var hangingId = members.getFirst().founder().raftId();
         CodeInjectionForTesting.put(LOG_WRITER_STARTS, (id, _, _) -> hangingId.equals(id) && diskWorks.join());
         try (var hanging = new TestMember(directory, members.get(0), members);
-                var second = new TestMember(directory, members.get(1), members, CUT_OFF);
-                var third = new TestMember(directory, members.get(2), members, CUT_OFF)) {
+                var second = new TestMember(directory, members.get(1), members, ControlGroupTest::cutOff);
+                var third = new TestMember(directory, members.get(2), members, ControlGroupTest::cutOff)) {
             try {
                 Await.until("it is elected", () -> second.group.leader().equals(Optional.of(hanging.group.self())));
                 second.network = _ -> {};
@@ -94,10 +91,10 @@ class ControlGroupTest {
                 .toList();
         Consumer<Member> withoutFirst = recipient -> {
             if (recipient.equals(members.getFirst())) {
-                CUT_OFF.accept(recipient);
+                cutOff(recipient);
             }
         };
-        try (var removed = new TestMember(directory, members.get(0), members, CUT_OFF);
+        try (var removed = new TestMember(directory, members.get(0), members, ControlGroupTest::cutOff);
                 var second = new TestMember(directory, members.get(1), members, withoutFirst);
                 var third = new TestMember(directory, members.get(2), members, withoutFirst)) {
             Await.until("another member leads", () -> second.group.leads() || third.group.leads());
@@ -224,10 +221,10 @@ class ControlGroupTest {
                 .toList();
         Consumer<Member> withoutFirst = to -> {
             if (to.equals(members.getFirst())) {
-                CUT_OFF.accept(to);
+                cutOff(to);
             }
         };
-        try (var behind = new TestMember(directory, members.get(0), members, CUT_OFF);
+        try (var behind = new TestMember(directory, members.get(0), members, ControlGroupTest::cutOff);
                 var second = new TestMember(directory, members.get(1), members, withoutFirst);
                 var third = new TestMember(directory, members.get(2), members, withoutFirst)) {
             Await.until("another one leads", () -> second.group.leads() || third.group.leads());
@@ -386,6 +383,10 @@ class ControlGroupTest {
                     ControlEntry.newBuilder().setJoin(entry.setId("member").setPort(3)));
             assertEquals(List.of(entry.build()), group.state().sentinels(), "a member may change its address");
         }
+    }
+
+    private static void cutOff(Member recipient) {
+        throw Status.UNAVAILABLE.withDescription("no route to " + recipient).asRuntimeException();
     }
 
     private static ControlEntry.Builder joining(String id) {
