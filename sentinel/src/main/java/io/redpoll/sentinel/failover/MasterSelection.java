@@ -5,6 +5,7 @@ import io.redpoll.proto.rpc.PromiseReply;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /// Chooses the new master among the nodes that have promised the new epoch.
 ///
@@ -20,8 +21,8 @@ import java.util.Optional;
 /// three exceptions. A master that has started from an old or edited file leads if that has more than all nodes that
 /// have caught up. In the first election of a new shard no node has data, and the master in the map is chosen. And if
 /// all nodes of the shard have promised but none has caught up, there is no better node to wait for: all were
-/// restarted without a journal on disk, or a file was edited. Then the node with the most data is chosen; an empty
-/// one only if all are empty.
+/// restarted without a journal on disk, or a file was edited. Then the node with the most data is chosen. An empty
+/// one is chosen only if all are empty, or if its file is known to be newer.
 public final class MasterSelection {
     static final Comparator<Position> BY_POSITION =
             Comparator.comparingLong(Position::getEpoch).thenComparingLong(Position::getOffset);
@@ -87,10 +88,12 @@ public final class MasterSelection {
         if (!electorate.led) {
             return granted.stream().filter(electorate::isMaster).findFirst();
         }
-        return granted.size() >= electorate.nodes
-                ? granted.stream()
-                        .max(Comparator.<PromiseReply, Boolean>comparing(reply -> reply.getKeys() > 0)
-                                .thenComparing(order))
-                : Optional.empty();
+        if (granted.size() < electorate.nodes) {
+            return Optional.empty();
+        }
+        boolean arePositionsKnown = granted.stream().allMatch(reply -> reply.getKeys() == 0 || reply.hasFilePosition());
+        Predicate<PromiseReply> hasData =
+                reply -> reply.getKeys() > 0 || (arePositionsKnown && reply.hasFilePosition());
+        return granted.stream().max(Comparator.comparing(hasData::test).thenComparing(order));
     }
 }

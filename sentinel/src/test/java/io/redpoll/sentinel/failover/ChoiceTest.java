@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.proto.rpc.Position;
 import io.redpoll.proto.rpc.PromiseReply;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -90,10 +91,7 @@ class ChoiceTest {
 
     @Test
     void masterFromItsSnapshotLeadsOnlyIfItHasMoreThanTheReplicas() {
-        var master = reply("m", 0, 0).toBuilder()
-                .setCaughtUp(false)
-                .setFilePosition(Position.newBuilder().setEpoch(3).setOffset(500))
-                .build();
+        var master = fromFile("m", 500, 1);
 
         assertEquals("m", choose(master, reply("a", 3, 100)));
         assertEquals("a", choose(master, reply("a", 3, 500)));
@@ -136,6 +134,25 @@ class ChoiceTest {
                 MasterSelection.among(List.of(empty, loaded), electorate)
                         .orElseThrow()
                         .getNodeId());
+    }
+
+    @Test
+    void emptyNodeLeadsIfItsFileIsKnownToBeNewer() {
+        var electorate = new MasterSelection.Electorate(2, 1, "m", true, true);
+        var empty = fromFile("m", 500, 0);
+        var older = fromFile("b", 100, 7);
+        var unknown = older.toBuilder().clearFilePosition().build();
+
+        assertEquals(Optional.of(empty), MasterSelection.among(List.of(empty, older), electorate));
+        assertEquals(Optional.of(unknown), MasterSelection.among(List.of(empty, unknown), electorate));
+    }
+
+    private static PromiseReply fromFile(String id, long offset, long keys) {
+        return reply(id, 0, 0).toBuilder()
+                .setCaughtUp(false)
+                .setFilePosition(Position.newBuilder().setEpoch(3).setOffset(offset))
+                .setKeys(keys)
+                .build();
     }
 
     private static String choose(PromiseReply... replies) {
