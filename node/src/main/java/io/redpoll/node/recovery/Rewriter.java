@@ -58,6 +58,9 @@ public final class Rewriter implements AutoCloseable {
     /// Whether [#requestNew()] was called after the last rewrite began.
     private volatile boolean isNewWanted;
 
+    /// Whether the last rewrite is one that [#requestNew()] has asked for.
+    private volatile boolean isNewRunning;
+
     private volatile boolean cancelled;
     private volatile boolean isClosed;
     private volatile @Nullable Snapshot snapshot;
@@ -139,7 +142,8 @@ public final class Rewriter implements AutoCloseable {
         return true;
     }
 
-    /// Like [#request()], but a rewrite in progress does not count: [#requestIfDue()] begins another one after it.
+    /// Like [#request()], but a rewrite in progress does not count: [#requestIfDue()] begins another one after it,
+    /// and after each one that fails or is cancelled.
     public void requestNew() {
         isNewWanted = true;
         request();
@@ -233,6 +237,7 @@ public final class Rewriter implements AutoCloseable {
     }
 
     private void begin() {
+        isNewRunning = isNewWanted;
         isNewWanted = false;
         running = true;
         requested = false;
@@ -276,6 +281,9 @@ public final class Rewriter implements AutoCloseable {
     private synchronized void end(boolean failed) {
         lastSeconds = (time.nowNs() - beganNs) / 1_000_000_000;
         lastFailed = failed;
+        if (failed && isNewRunning) {
+            isNewWanted = true;
+        }
         unfinished.set(failed ? unfinished.get() + 1 : 0);
         if (!failed) {
             failures.set(0);

@@ -259,6 +259,22 @@ class RewriterTest {
         }
     }
 
+    @Test
+    void aNewRewriteIsRepeatedAfterAFailure() throws Exception {
+        try (var recovery = recovery();
+                var rewriter = rewriter(recovery)) {
+            recovery.start(_ -> {});
+            disk.failFiles("base");
+            rewriter.requestNew();
+            Await.until("it has failed", () -> rewriter.lastFailed() && !rewriter.isRunning());
+            disk.failFiles("");
+
+            rewriter.requestIfDue();
+
+            Await.until("it has succeeded", () -> rewriter.count() == 1);
+        }
+    }
+
     /// Appends a record, and returns its end when it is in the file.
     private long write() {
         var payload = Slice.of("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n");
