@@ -105,6 +105,7 @@ public final class ShardMember implements AutoCloseable {
     private final FeedAdmission admission;
 
     private StartFiles startFiles = StartFiles.NONE;
+    private volatile @Nullable Long electedAtNs;
 
     private final ServingChecks checks;
     private final Failover failover;
@@ -301,10 +302,19 @@ public final class ShardMember implements AutoCloseable {
             writeLease.terms(request.getLeaseTerms());
         }
         var reply = role.lead(request);
+        if (reply.getLeading()) {
+            electedAtNs = data.time().nowNs();
+        }
         if (reply.getLeading() && request.hasLease()) {
             leaseGranted(request.getLease());
         }
         return reply;
+    }
+
+    /// Whether this node leads because of an election that has ended less than this time ago.
+    boolean wasElectedWithin(long ns) {
+        var atNs = electedAtNs;
+        return isLeading() && atNs != null && data.time().nowNs() - atNs < ns;
     }
 
     void leaseTerms(LeaseTerms terms) {

@@ -24,6 +24,10 @@ public final class ShutdownFailover {
     private static final Logger LOG = Logger.getLogger(ShutdownFailover.class.getName());
     private static final long ANSWER_SECONDS = 5;
     private static final long RETRY_MS = 500;
+    private static final long LOOK_MS = 10;
+
+    /// How long after an election the replicas may need to connect.
+    private static final long CONNECT_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final ShardMember member;
     private final @Nullable ControlLink control;
@@ -58,11 +62,14 @@ public final class ShutdownFailover {
     ///
     /// @param once whether to give up after the first refusal
     public Outcome run(boolean once) throws InterruptedException {
-        if (!member.isLeading() || !hasReplicas()) {
+        if (!member.isLeading()) {
             return Outcome.NOT_DONE;
         }
         long deadlineNs = nowNs() + TimeUnit.SECONDS.toNanos(once ? 0 : timeoutSeconds.getAsInt());
         begin();
+        if (!awaitFirstReplica(deadlineNs) || !hasReplicas()) {
+            return end(false);
+        }
         var lastWarning = "";
         boolean isDone;
         do {
@@ -99,6 +106,26 @@ public final class ShutdownFailover {
         aborted |= running;
         notifyAll();
         return running;
+    }
+
+    /// Waits for a replica if this node was just elected. Otherwise the writes since then would be lost.
+    ///
+    /// @return false if the shutdown was aborted
+    private synchronized boolean awaitFirstReplica(long deadlineNs) throws InterruptedException {
+        if (isReplicaExpected(deadlineNs)) {
+            LOG.log(Level.INFO, "Waiting for a replica to connect before shutting down.");
+        }
+        while (!aborted && isReplicaExpected(deadlineNs)) {
+            wait(LOOK_MS);
+        }
+        return !aborted;
+    }
+
+    private boolean isReplicaExpected(long deadlineNs) {
+        return nowNs() - deadlineNs < 0
+                && member.wasElectedWithin(CONNECT_NS)
+                && !member.feeds().isAnyNodeOnline()
+                && (control == null ? !sentinels.isEmpty() : hasReplicas());
     }
 
     private boolean hasReplicas() {

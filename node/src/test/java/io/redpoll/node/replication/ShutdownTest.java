@@ -9,6 +9,8 @@ import io.grpc.stub.StreamObserver;
 import io.redpoll.node.recovery.NodeProcess;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.HandOverReply;
+import io.redpoll.proto.rpc.LeadRequest;
+import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusReply;
@@ -124,6 +126,21 @@ class ShutdownTest {
     }
 
     @Test
+    void masterThatWasJustElectedWaitsForAReplica() throws IOException {
+        try (var sentinel = new RefusingSentinel(master.port)) {
+            sentinel.elect();
+            try (var ending = new RespClient(master.port)) {
+                Await.info(ending, "replication", "connected_slaves:0");
+
+                ending.send("SHUTDOWN NOSAVE");
+
+                assertEnds(master);
+            }
+        }
+        assertTrue(master.log().contains("Waiting for a replica to connect"), master.log());
+    }
+
+    @Test
     void handOverCanBeAborted() throws IOException {
         try (var sentinel = new RefusingSentinel(master.port);
                 var ending = new RespClient(master.port);
@@ -154,6 +171,21 @@ class ShutdownTest {
                     .build();
             timer.scheduleWithFixedDelay(() -> heartbeats.onNext(heartbeat), 0, WATCH_MS, TimeUnit.MILLISECONDS);
             Await.until("the node knows the sentinel", () -> isKnown);
+        }
+
+        /// Makes the node the master again, in a new epoch.
+        void elect() {
+            var shard = ShardGrpc.newBlockingStub(node);
+            var promise = shard.promise(PromiseRequest.newBuilder()
+                    .setEpoch(2)
+                    .setCoordinator("test")
+                    .build());
+            var request = LeadRequest.newBuilder()
+                    .setEpoch(2)
+                    .setCoordinator("test")
+                    .setIncarnation(promise.getIncarnation())
+                    .setPosition(promise.getPosition());
+            assertTrue(shard.lead(request.build()).getLeading());
         }
 
         @Override
