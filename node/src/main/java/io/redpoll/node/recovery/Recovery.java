@@ -350,7 +350,7 @@ public final class Recovery implements AutoCloseable {
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
-                    "Cannot mark the append-only file as outdated. Remove it before a start with appendonly yes: {0}",
+                    "Cannot mark the append-only file as outdated, so a start with appendonly yes would trust it: {0}",
                     ErrorText.of(e));
         }
     }
