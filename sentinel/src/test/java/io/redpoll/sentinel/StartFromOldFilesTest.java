@@ -70,6 +70,14 @@ class StartFromOldFilesTest {
 
         await(replica, "GET key", "$second");
         assertEquals(1, countSavedCopies(replica));
+
+        all.stopNode(replica);
+        var files = all.directoryOf(replica).resolve("appendonlydir");
+        Files.move(files, files.resolveSibling("former"));
+        all.startNode(replica, "--appendonly", "yes");
+
+        await(replica, "GET key", "$second");
+        assertEquals(1, countSavedCopies(replica), "the copies do not fill the disk");
     }
 
     @Test

@@ -73,6 +73,9 @@ public final class Saver implements AutoCloseable {
     /// How often a snapshot is started again because the databases were emptied, or too much has changed.
     private static final int ATTEMPTS_MAX = 10;
 
+    /// Room for a copy, for the data that a master sends, and for a new append-only file.
+    private static final int COPIES_IN_FREE_SPACE = 3;
+
     private final Supplier<SnapshotConfig> config;
     private final Supplier<EvictionPolicy> policy;
     private final Supplier<String> position;
@@ -380,15 +383,33 @@ public final class Saver implements AutoCloseable {
     /// @param givenUp returns true to cancel
     /// @return the file; null if the snapshot was cancelled
     public @Nullable Path saveCopy(String prefix, BooleanSupplier givenUp) throws IOException, InterruptedException {
+        var time = FILE_TIME.format(Instant.ofEpochMilli(clock.nowMs()));
+        return saveCopy(prefix, time + "-" + ProcessHandle.current().pid() + ".rdb", givenUp);
+    }
+
+    /// Like [#saveCopy(String, BooleanSupplier)], but the name ends with `dbfilename`, so that the last such copy is
+    /// replaced.
+    ///
+    /// @throws IOException also if the copy could take the room that the next snapshots need
+    public @Nullable Path replaceCopy(String prefix, BooleanSupplier givenUp) throws IOException, InterruptedException {
+        var now = config.get();
+        try (var space = disk.space(now.directory())) {
+            if (space.freeBytes() < COPIES_IN_FREE_SPACE * keyspace.usedMemory()) {
+                throw new IOException("the disk has too little room");
+            }
+        }
+        return saveCopy(prefix, now.fileName(), givenUp);
+    }
+
+    private @Nullable Path saveCopy(String prefix, String suffix, BooleanSupplier givenUp)
+            throws IOException, InterruptedException {
         while (!cuts.awaitTurn(TURN_MS)) {
             if (givenUp.getAsBoolean()) {
                 return null;
             }
         }
         var now = config.get();
-        var path = now.directory()
-                .resolve(prefix + FILE_TIME.format(Instant.ofEpochMilli(clock.nowMs())) + "-"
-                        + ProcessHandle.current().pid() + ".rdb");
+        var path = now.directory().resolve(prefix + suffix);
         try (var rdb = newEncoder(now, now.version());
                 var file = new RdbFileWriter(
                         disk, TemporaryFile.in(now.directory(), prefix, "rdb"), path, now.checksums())) {

@@ -4,6 +4,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.ReplicationConfig.OnDataLoss;
 import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.LeaderCheck;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.rpc.Position;
 import java.io.IOException;
@@ -85,15 +86,17 @@ final class DataLossPolicy {
     /// Saves the data here before an accepted master replaces it, which has no history in common with it. Nobody knows
     /// which data is newer then. A failure is only logged, because this node would otherwise stay outdated.
     ///
-    /// @return false if there are no keys, or if this was tried before
+    /// @return false if there are no keys, if they are copies from a Redis master, or if this was tried before
     boolean savesUnrelatedData(Leader master, BooleanSupplier isStopped) throws InterruptedException {
         long keys = data.keys();
         var position = data.position();
-        if (keys == 0 || position.equals(savedAt)) {
+        boolean isCopyOfRedis =
+                LeaderCheck.coordinatorOf(data.journal().epochs()).endsWith(RedisMasters.FROM_REDIS);
+        if (keys == 0 || isCopyOfRedis || position.equals(savedAt)) {
             return false;
         }
         try {
-            var file = data.saver().saveCopy(FILE_PREFIX, isStopped);
+            var file = data.saver().replaceCopy(FILE_PREFIX, isStopped);
             if (file == null) {
                 return true;
             }

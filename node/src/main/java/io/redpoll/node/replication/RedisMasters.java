@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class RedisMasters implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(RedisMasters.class.getName());
 
+    /// Suffix of the coordinator's name in an epoch whose data comes from a Redis master.
+    static final String FROM_REDIS = "/redis";
+
     private static final int ID_BYTES = 20;
 
     /// Matches the part of an "unknown command" error that repeats the command's arguments, which are user data.
@@ -146,7 +149,7 @@ final class RedisMasters implements AutoCloseable {
     ///
     /// @return the name of the epoch's coordinator
     String promise(long epoch) throws IOException {
-        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong());
+        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong()) + FROM_REDIS;
         if (identity.shardId().isEmpty() || isMonitoredReplica.getAsBoolean()) {
             var id = new byte[ID_BYTES];
             random.nextBytes(id);
