@@ -37,6 +37,9 @@ public final class ShardRole {
     private static final Logger LOG = Logger.getLogger(ShardRole.class.getName());
     private static final int SHARD_ID_BYTES = 20;
 
+    /// The reason why a node does not become the leader during its shutdown.
+    public static final String ENDING = "this node is shutting down";
+
     /// The rest of the node: the state that the rules need, and the actions to take when the role changes.
     public interface Node {
         /// The number of keys on this node.
@@ -47,7 +50,7 @@ public final class ShardRole {
         /// Whether a full resynchronization is in progress.
         boolean isInFullSync();
 
-        /// Whether the data here is a complete state of the shard, even if it is old.
+        /// Whether the data here is a complete state of the shard, even if it is old, and stays available.
         boolean isCaughtUp();
 
         void caughtUp(boolean is);
@@ -293,7 +296,8 @@ public final class ShardRole {
         if (node.isInFullSync()) {
             return "in the middle of a full resynchronization";
         }
-        return null;
+        // Its final snapshot may lack the last writes, but it would be the master after its restart.
+        return state.is(ServingState.ENDING) ? ENDING : null;
     }
 
     /// Begins to lead in an epoch. Either this node must have promised the epoch, or no other node can know of it.

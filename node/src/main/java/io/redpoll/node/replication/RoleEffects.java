@@ -93,7 +93,7 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public boolean isCaughtUp() {
-        return master.isCaughtUp();
+        return master.isCaughtUp() && !data.state().is(ServingState.ENDING);
     }
 
     @Override

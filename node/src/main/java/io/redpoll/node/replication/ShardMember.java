@@ -250,7 +250,7 @@ public final class ShardMember implements AutoCloseable {
     ///
     /// @param loaded what was found on disk; null without an append-only file
     public synchronized void start(@Nullable AofLoadResult loaded) throws IOException {
-        startFiles = StartFiles.of(loaded, data, identity.shardId(), gate.config());
+        startFiles = StartFiles.of(loaded, data, identity, gate.config());
         master.caughtUp(startFiles.areComplete());
         if (loaded != null && loaded.edited()) {
             effects.noteEditedLog();
@@ -412,7 +412,7 @@ public final class ShardMember implements AutoCloseable {
                 .setHost(self.host())
                 .setPort(self.port())
                 .setPeerPort(self.peerPort())
-                .setCaughtUp(master.isCaughtUp())
+                .setCaughtUp(effects.isCaughtUp())
                 .setClusterEnabled(data.state().isClusterEnabled())
                 .setLinkUp(following != null && following.link() == Follower.Link.CONNECTED)
                 .setStrictReplicas(leading ? agreement.replicas() : 0)
@@ -554,6 +554,9 @@ public final class ShardMember implements AutoCloseable {
     private @Nullable String refuseTakeOver(TakeOverRequest request) {
         if (data.state().isClusterEnabled() || hasSentinels.getAsBoolean()) {
             return "sentinels choose the master of this node";
+        }
+        if (data.state().is(ServingState.ENDING)) {
+            return ShardRole.ENDING;
         }
         if (!isSyncedWith(request.getMasterId())
                 || Long.compareUnsigned(data.journal().end(), request.getOffset()) < 0) {

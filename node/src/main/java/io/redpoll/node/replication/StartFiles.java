@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.consensus.EpochTables;
+import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.proto.rpc.Position;
 import java.util.Optional;
@@ -16,16 +17,17 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
     static final StartFiles NONE = new StartFiles(false, null, Position.getDefaultInstance());
 
     /// @param loaded null without an append-only file
-    static StartFiles of(@Nullable AofLoadResult loaded, LocalData data, String shardId, StrictConfig strict) {
+    static StartFiles of(@Nullable AofLoadResult loaded, LocalData data, NodeIdentity identity, StrictConfig strict) {
         var journalEnd = data.position();
         if (loaded != null && loaded.lastEpoch() > 0 && loaded.edited()) {
             // In strict mode, an edit may have removed an acknowledged write that the replicas still have.
-            return new StartFiles(
-                    false, strict.isStrict() ? null : position(loaded.lastEpoch(), loaded.end()), journalEnd);
+            // An epoch that this node has never promised is from the files of another one.
+            boolean counts = !strict.isStrict() && loaded.lastEpoch() <= identity.promisedEpoch();
+            return new StartFiles(false, counts ? position(loaded.lastEpoch(), loaded.end()) : null, journalEnd);
         }
         if (loaded != null && !loaded.edited()) {
-            boolean isSound =
-                    !data.recovery().missingWrites().hasSkippedInLoad() && EpochTables.isComplete(loaded, shardId);
+            boolean isSound = !data.recovery().missingWrites().hasSkippedInLoad()
+                    && EpochTables.isComplete(loaded, identity.shardId());
             return loaded.outdated()
                     ? new StartFiles(false, isSound ? journalEnd : null, journalEnd)
                     : new StartFiles(isSound && !strict.isInMemory(), null, journalEnd);

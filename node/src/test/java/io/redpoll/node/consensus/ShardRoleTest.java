@@ -36,6 +36,7 @@ class ShardRoleTest {
 
     private final Journal journal = new Journal(JournalDirectives.of(NodeDirectives.defaults()));
     private final NodeIdentity identity;
+    private final ServingState state;
     private final ShardRole role;
     private final List<Boolean> wasLeadingWhenElected = new ArrayList<>();
     private Runnable lastStepOfFollower = () -> {};
@@ -44,12 +45,13 @@ class ShardRoleTest {
         var random = new Random(1);
         var nowNs = new AtomicLong();
         identity = NodeIdentity.open(directory, Disk.system(), random);
+        state = new ServingState(true, identity.nodeId());
         role = new ShardRole(
                 new EmptyNode(),
                 identity,
                 Leader.at("localhost", 1),
                 journal,
-                new ServingState(true, identity.nodeId()),
+                state,
                 new StrictAgreement(new Quorum(), journal, () -> true, nowNs::get),
                 new Lease(() -> nowNs.addAndGet(TimeUnit.SECONDS.toNanos(1))),
                 random);
@@ -89,6 +91,15 @@ class ShardRoleTest {
         assertTrue(role.lead(request).getLeading());
         assertTrue(role.lead(request).getLeading());
         assertEquals(List.of(false), wasLeadingWhenElected);
+    }
+
+    @Test
+    void theNodeDoesNotLeadDuringItsFinalSnapshot() throws IOException {
+        var request = leadRequest(role.promise(PROMISE));
+
+        state.restrict(ServingState.ENDING);
+
+        assertFalse(role.lead(request).getLeading());
     }
 
     @ParameterizedTest
