@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 /// leads only if the master is back without its data, and no other node has all of it.
 ///
 /// A node that has not caught up cannot lead, because it may be empty or have only a part of a snapshot. There are
-/// three exceptions. A master that has started from an old or edited file leads if that has more than all nodes that
+/// three exceptions. A node that has started from an old or edited file leads if that has more than all nodes that
 /// have caught up. In the first election of a new shard no node has data, and the master in the map is chosen. And if
 /// all nodes of the shard have promised but none has caught up, there is no better node to wait for: all were
 /// restarted without a journal on disk, or a file was edited. Then the node with the most data is chosen. An empty
@@ -39,10 +39,6 @@ public final class MasterSelection {
     public record Electorate(int nodes, int votesNeeded, String master, boolean led, boolean excludes) {
         private boolean isEligible(PromiseReply reply) {
             return !excludes || ReplicaPriority.of(reply) > 0 || isMaster(reply);
-        }
-
-        private boolean isMasterWithFileAfter(Position position, PromiseReply reply) {
-            return isMaster(reply) && BY_POSITION.compare(reply.getFilePosition(), position) > 0;
         }
 
         private boolean isMaster(PromiseReply reply) {
@@ -79,7 +75,7 @@ public final class MasterSelection {
                     .max(BY_POSITION)
                     .orElseThrow();
             var best = granted.stream()
-                    .filter(reply -> reply.getCaughtUp() || electorate.isMasterWithFileAfter(longest, reply))
+                    .filter(reply -> reply.getCaughtUp() || BY_POSITION.compare(reply.getFilePosition(), longest) > 0)
                     .filter(electorate::isEligible)
                     .max(order);
             boolean isMasterBack = granted.stream().anyMatch(electorate::isMaster);

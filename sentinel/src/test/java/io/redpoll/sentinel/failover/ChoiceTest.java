@@ -90,11 +90,12 @@ class ChoiceTest {
     }
 
     @Test
-    void masterFromItsSnapshotLeadsOnlyIfItHasMoreThanTheReplicas() {
+    void nodeWithAnOldFileLeadsOnlyIfItHasMoreThanTheOthers() {
         var master = fromFile("m", 500, 1);
 
         assertEquals("m", choose(master, reply("a", 3, 100)));
         assertEquals("a", choose(master, reply("a", 3, 500)));
+        assertEquals("b", choose(fromFile("b", 600, 1), master, reply("a", 3, 100)));
         assertTrue(MasterSelection.among(List.of(master), LED).isEmpty(), "a silent replica may have more");
     }
 
