@@ -139,6 +139,29 @@ class NodesWithKeysTest {
     }
 
     @Test
+    @Needs(TIME)
+    void rdbFileKeepsItsPositionInAStartWithAnAppendOnlyFile() throws Exception {
+        assertEquals("+OK", ask(other, "CLUSTER REPLICATE " + id(owner)));
+        await(other, "DBSIZE", ":1");
+        await(other, "INFO persistence", "aof_rewrites:1");
+        await(other, "INFO persistence", "aof_rewrite_in_progress:0");
+        all.stopNode(other);
+        assertEquals("+OK", ask(owner, "SET c second"));
+        assertEquals("+OK", ask(owner, "SAVE"));
+        all.stopNode(owner);
+        var files = all.directoryOf(owner).resolve("appendonlydir");
+        Files.move(files, files.resolveSibling("former"));
+        all.startNode(owner);
+        assertEquals("+OK", ask(owner, "SAVE"));
+        all.stopNode(owner);
+
+        all.startNode(owner, "--appendonly", "no");
+        all.startNode(other);
+
+        await(owner, "GET c", "$second");
+    }
+
+    @Test
     void masterThatImportsASlotCannotBecomeAReplica() throws IOException {
         assertEquals("+OK", ask(other, "CLUSTER SETSLOT " + SLOT + " IMPORTING " + id(owner)));
 

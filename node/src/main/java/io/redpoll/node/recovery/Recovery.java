@@ -189,9 +189,14 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return empty if the journal does not record every change, or if a write is missing from the data
     public String position() {
-        return journal.isActive() && !missing.any()
-                ? new SavedPosition(positionOwner(), journal.end(), journal.epochs()).text()
-                : "";
+        if (!journal.isActive() || missing.any()) {
+            return "";
+        }
+        var base = savedPosition();
+        // Without an epoch, nothing was written since an RDB file became the base of the log.
+        return base != null && journal.epochs().starts().isEmpty() && loadedCommands == 0 && journal.end() == 0
+                ? base.text()
+                : new SavedPosition(positionOwner(), journal.end(), journal.epochs()).text();
     }
 
     private String positionOwner() {
