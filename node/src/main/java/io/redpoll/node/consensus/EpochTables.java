@@ -25,7 +25,7 @@ public final class EpochTables {
 
     /// The shard of a cluster in which the last epoch began, unless that is `shard`; otherwise empty. In a cluster,
     /// the name of an epoch's coordinator ends with `/` and the shard's id.
-    static String otherShard(EpochTable history, String shard) {
+    public static String otherShard(EpochTable history, String shard) {
         var coordinator = LeaderCheck.coordinatorOf(history);
         return coordinator.matches(".*/[0-9a-f]{40}") && !coordinator.endsWith("/" + shard)
                 ? coordinator.substring(coordinator.lastIndexOf('/') + 1)

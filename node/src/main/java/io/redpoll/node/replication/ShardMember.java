@@ -282,7 +282,7 @@ public final class ShardMember implements AutoCloseable {
     synchronized PromiseReply promise(PromiseRequest request) throws IOException {
         var reply = role.promise(request).toBuilder();
         if (master.current() == null) {
-            startFiles.endIfUnchanged(data).ifPresent(reply::setFilePosition);
+            startFiles.endIfUnchanged(data, identity).ifPresent(reply::setFilePosition);
         }
         return reply.setReplicaPriority(priority())
                 .setStrict(agreement.replicas() > 0)

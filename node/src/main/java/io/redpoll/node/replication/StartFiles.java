@@ -13,38 +13,53 @@ import org.jspecify.annotations.Nullable;
 /// @param areComplete whether they have all writes that this node had on disk, so that it has caught up
 /// @param end how far files reach that are not complete; null if that is unknown
 /// @param journalEnd the end of the journal after the load
-record StartFiles(boolean areComplete, @Nullable Position end, Position journalEnd) {
-    static final StartFiles NONE = new StartFiles(false, null, Position.getDefaultInstance());
+/// @param shardId the node's shard at that time
+record StartFiles(boolean areComplete, @Nullable Position end, Position journalEnd, String shardId) {
+    static final StartFiles NONE = new StartFiles(false, null, Position.getDefaultInstance(), "");
 
     /// @param loaded null without an append-only file
     static StartFiles of(@Nullable AofLoadResult loaded, LocalData data, NodeIdentity identity, StrictConfig strict) {
-        var journalEnd = data.position();
-        if (loaded != null && loaded.lastEpoch() > 0 && loaded.edited()) {
-            // In strict mode, an edit may have removed an acknowledged write that the replicas still have.
-            // An epoch that this node has never promised is from the files of another one.
-            boolean counts = !strict.isStrict() && loaded.lastEpoch() <= identity.promisedEpoch();
-            return new StartFiles(false, counts ? position(loaded.lastEpoch(), loaded.end()) : null, journalEnd);
+        boolean isSound = loaded != null
+                && !data.recovery().missingWrites().hasSkippedInLoad()
+                && EpochTables.isComplete(loaded, identity.shardId());
+        boolean isOutdated = loaded != null && loaded.outdated();
+        Position end;
+        if (loaded == null || (loaded.edited() && loaded.lastEpoch() == 0)) {
+            end = endOfRdbFile(data, identity);
+        } else if (loaded.edited()) {
+            end = endOfEditedLog(loaded, identity, strict);
+        } else {
+            end = isSound && isOutdated ? data.position() : null;
         }
-        if (loaded != null && !loaded.edited()) {
-            boolean isSound = !data.recovery().missingWrites().hasSkippedInLoad()
-                    && EpochTables.isComplete(loaded, identity.shardId());
-            return loaded.outdated()
-                    ? new StartFiles(false, isSound ? journalEnd : null, journalEnd)
-                    : new StartFiles(isSound && !strict.isInMemory(), null, journalEnd);
-        }
+        return new StartFiles(isSound && !isOutdated && !strict.isInMemory(), end, data.position(), identity.shardId());
+    }
+
+    private static @Nullable Position endOfRdbFile(LocalData data, NodeIdentity identity) {
         var saved = data.recovery().savedPosition();
-        return new StartFiles(
-                false, saved == null ? null : position(saved.epochs().epoch(), saved.offset()), journalEnd);
+        return saved != null
+                        && EpochTables.otherShard(saved.epochs(), identity.shardId())
+                                .isEmpty()
+                ? position(saved.epochs().epoch(), saved.offset())
+                : null;
+    }
+
+    /// In strict mode, an edit may have removed an acknowledged write that the replicas still have. An epoch that this
+    /// node has never promised is from the files of another one.
+    private static @Nullable Position endOfEditedLog(AofLoadResult loaded, NodeIdentity identity, StrictConfig strict) {
+        return !strict.isStrict() && loaded.lastEpoch() <= identity.promisedEpoch()
+                ? position(loaded.lastEpoch(), loaded.end())
+                : null;
     }
 
     private static Position position(long epoch, long offset) {
         return Position.newBuilder().setEpoch(epoch).setOffset(offset).build();
     }
 
-    /// [#end()], as long as the node has the data of these files.
-    Optional<Position> endIfUnchanged(LocalData data) {
-        return Optional.ofNullable(end)
-                .filter(_ -> data.position().equals(journalEnd)
-                        && !data.recovery().missingWrites().any());
+    /// [#end()], as long as the node has the data of these files and is in the same shard.
+    Optional<Position> endIfUnchanged(LocalData data, NodeIdentity identity) {
+        boolean isUnchanged = data.position().equals(journalEnd)
+                && identity.shardId().equals(shardId)
+                && !data.recovery().missingWrites().any();
+        return isUnchanged ? Optional.ofNullable(end) : Optional.empty();
     }
 }

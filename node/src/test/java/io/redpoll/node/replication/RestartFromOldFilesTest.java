@@ -97,6 +97,24 @@ class RestartFromOldFilesTest {
     }
 
     @Test
+    void positionOfAnRdbFileCountsOnlyInItsShard() throws IOException {
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB);
+        b.replicaOf(a);
+        a.call("SET k 1");
+        b.awaitSync(a);
+        b.call("SAVE");
+        nodes.stop(b);
+        nodes.stop(a);
+        var restarted = nodes.start("b", portB);
+        assertTrue(restarted.promise(2, "S").hasFilePosition());
+
+        restarted.member.identity().join("c".repeat(40));
+
+        assertFalse(restarted.promise(3, "S").hasFilePosition());
+    }
+
+    @Test
     void aMasterRestartedFromAnOldSnapshotTakesNothingFromItsReplicaIfSentinelsWatch() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
