@@ -151,6 +151,27 @@ final class AofDirectory {
                 + bytesOf(next.increments().subList(0, next.increments().size() - 1)));
     }
 
+    /// Completes an [installation][#install] of the first base that a crash has interrupted. There is no earlier
+    /// manifest then, so the files would be refused.
+    synchronized void completeFirstInstall() throws IOException {
+        var valid = directory.resolve(Manifest.nameFor(prefix));
+        if (disk.exists(valid) || !disk.exists(preparedManifest())) {
+            return;
+        }
+        var next = Manifest.readFile(disk, preparedManifest(), prefix, true);
+        if (next.base() == null || !disk.exists(pathOf(next.base()))) {
+            return;
+        }
+        for (var entry : next.increments()) {
+            if (!disk.exists(pathOf(entry))) {
+                disk.rename(temporaryPathOf(entry), pathOf(entry));
+            }
+        }
+        disk.syncDirectory(directory);
+        disk.rename(preparedManifest(), valid);
+        disk.syncDirectory(directory);
+    }
+
     /// While it is written, its name has the temporary prefix twice.
     private Path preparedManifest() {
         return directory.resolve(Manifest.TEMPORARY + Manifest.nameFor(prefix) + ".next");

@@ -31,6 +31,7 @@ public final class AofUpgrade {
     /// @return the old file that the base was made from; null if nothing was done
     /// @throws JournalException if there are files of a log, but no manifest
     public @Nullable Path run() throws IOException {
+        new AofDirectory(disk, config.path(), config.appendFile()).completeFirstInstall();
         var manifest = Manifest.read(disk, config.path(), config.appendFile());
         var old = config.directory().resolve(config.appendFile());
         var moved = config.path().resolve(config.appendFile());

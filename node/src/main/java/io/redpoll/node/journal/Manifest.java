@@ -93,16 +93,15 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
 
     /// The manifest in `directory`; [#EMPTY] if there is none.
     static Manifest read(Disk disk, Path directory, String prefix) throws IOException {
-        return read(disk, directory, prefix, true);
+        return readFile(disk, directory.resolve(nameFor(prefix)), prefix, true);
     }
 
     /// Like [#read], but the checksum may be wrong.
     static Manifest readEdited(Disk disk, Path directory, String prefix) throws IOException {
-        return read(disk, directory, prefix, false);
+        return readFile(disk, directory.resolve(nameFor(prefix)), prefix, false);
     }
 
-    private static Manifest read(Disk disk, Path directory, String prefix, boolean verifies) throws IOException {
-        var path = directory.resolve(nameFor(prefix));
+    static Manifest readFile(Disk disk, Path path, String prefix, boolean verifies) throws IOException {
         if (!disk.exists(path)) {
             return EMPTY;
         }
@@ -115,7 +114,7 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
             verify(path, new String(bytes, StandardCharsets.ISO_8859_1), verifies);
             return parse(path, new String(bytes, StandardCharsets.UTF_8));
         } catch (JournalException damaged) {
-            throw new JournalException(damaged.getMessage() + " " + AofEdits.remedy(directory, prefix));
+            throw new JournalException(damaged.getMessage() + " " + AofEdits.remedy(path.resolveSibling(""), prefix));
         }
     }
 

@@ -9,6 +9,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.ForwardingDisk;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.RespCommands;
 import java.io.ByteArrayOutputStream;
@@ -53,6 +54,23 @@ class AofUpgradeTest {
         assertHolds("MGET counter undeclared", "[$7, $6]");
         assertFalse(Files.exists(directory.resolve("appendonly.aof")));
         assertTrue(Files.isDirectory(directory.resolve("appendonlydir")));
+    }
+
+    /// The files get the names that they have between the steps of the rewrite's end.
+    @Test
+    void firstRewriteIsCompletedAfterACrash() throws IOException {
+        try (var node = node("no");
+                var peer = new RespClient(node.port())) {
+            peer.ask("SET key value");
+            peer.ask("CONFIG SET appendonly yes");
+            Await.info(peer, "persistence", "aof_rewrites:1");
+            peer.ask("SET later value");
+        }
+        var files = directory.resolve("appendonlydir");
+        Files.move(files.resolve("appendonly.aof.manifest"), files.resolve("temp-appendonly.aof.manifest.next"));
+        Files.move(files.resolve("appendonly.aof.1.incr.aof"), files.resolve("temp-appendonly.aof.1.incr.aof"));
+
+        assertHolds("EXISTS key later", ":2");
     }
 
     @Test
