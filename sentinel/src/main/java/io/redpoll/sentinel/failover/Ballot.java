@@ -88,6 +88,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     public Outcome count(Collection<PromiseReply> all, Candidacy candidacy) {
         var answers = markUnrelated(all.stream()
                 .filter(reply -> shard.node(reply.getNodeId()).isPresent())
+                .map(reply -> isStillInFormerShard(reply) ? withoutData(reply) : reply)
                 .toList());
         var replies = counted(answers, candidacy);
         var wanted = candidacy.node();
@@ -123,6 +124,22 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
             return new Outcome(null, node.getHost() + ":" + node.getPort() + " has newer writes");
         }
         return new Outcome(best, "");
+    }
+
+    /// A replica that moves here in a cluster promises nothing until it has this shard's data. That needs a master, so
+    /// an election that waits for all nodes must not wait for it.
+    private boolean isStillInFormerShard(PromiseReply reply) {
+        return !shard.plain()
+                && !reply.getShardId().isEmpty()
+                && !reply.getShardId().equals(shard.id())
+                && !reply.getNodeId().equals(shard.master().getId());
+    }
+
+    private static PromiseReply withoutData(PromiseReply reply) {
+        return PromiseReply.newBuilder()
+                .setNodeId(reply.getNodeId())
+                .setGranted(true)
+                .build();
     }
 
     /// Counts nodes with unrelated data as empty. Outside strict mode, they can still win if no node with the

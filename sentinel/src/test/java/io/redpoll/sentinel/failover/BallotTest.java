@@ -134,6 +134,21 @@ class BallotTest {
     }
 
     @Test
+    void replicaThatIsStillInItsFormerShardCountsAsEmpty() {
+        var restarted = at("m", 1, 100).toBuilder().setCaughtUp(false).setKeys(1);
+        var empty = promise("a").toBuilder().setCaughtUp(false);
+        var moving = at("b", 9, 900).toBuilder()
+                .setGranted(false)
+                .setShardId("former")
+                .setKeys(7);
+        var replies = List.of(restarted.build(), empty.build(), moving.build());
+
+        var ballot = Ballot.by("sentinel", shard(1, 0), 2);
+
+        assertEquals("m", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
+    }
+
+    @Test
     void nodeThatKnowsANewerEpochAsksForAnotherAttempt() {
         var ballot = Ballot.by("sentinel", shard(1, 0), 2);
         assertEquals(0, ballot.nextEpoch(TWO));
