@@ -111,6 +111,18 @@ class StartFromOldFilesTest {
         await(replica, "INFO replication", "older than the data here");
     }
 
+    @Test
+    void outdatedLogIsNotRewrittenBeforeTheElection() throws Exception {
+        startPair(WITH_LOG, "");
+        all.stop(List.of(startSentinel()));
+        assertEquals("+OK", ask(master, "CONFIG SET appendonly no"));
+        all.restartNode(master);
+
+        ask(master, "BGREWRITEAOF");
+
+        await(master, "INFO persistence", "aof_last_bgrewrite_status:err");
+    }
+
     private void startPair(String ofMaster, String ofReplica) throws Exception {
         master = all.node(ofMaster);
         replica = all.replicaOf(master, ofReplica);

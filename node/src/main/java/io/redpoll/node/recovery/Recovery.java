@@ -64,6 +64,10 @@ public final class Recovery implements AutoCloseable {
     private final MissingWrites missing = new MissingWrites();
     private StoredLibraries libraries = StoredLibraries.NONE;
     private @Nullable SavedPosition savedPosition;
+
+    /// Where the log ended at the start, if it is outdated or was made from this node's RDB file; otherwise -1.
+    private volatile long oldLogEnd = -1;
+
     private Consumer<Keyspace> afterReplayedCommand = _ -> {};
     private final Supplier<String> shardId;
     private final Supplier<Keyspace> keyspaces;
@@ -165,6 +169,8 @@ public final class Recovery implements AutoCloseable {
             throw e;
         }
         journal.resetTo(loaded.end(), loaded.epochs());
+        boolean isOld = loaded.outdated() || (loaded.lastEpoch() == 0 && savedPosition() != null);
+        oldLogEnd = isOld ? loaded.end() : -1;
         writer = AofWriter.start(journal, config, disk, dispatch.clock(), loaded, this::stopWriting);
         return loaded;
     }
@@ -320,10 +326,14 @@ public final class Recovery implements AutoCloseable {
     /// `appendonly`.
     ///
     /// @throws IOException on a replica whose data lacks a write, because only the current file still has that
-    ///     write
+    ///     write; also on a node that has neither a master nor an epoch since it has started from an old log
     synchronized AofWriter writerForRewrite() throws IOException {
         if (missing.any()) {
             throw new IOException("a write of the master could not be applied here, and only the present file has it");
+        }
+        if (journal.end() == oldLogEnd && dispatch.state().master().isEmpty()) {
+            throw new IOException(
+                    "this node waits for an election, and only the present files show the age of its data");
         }
         var writing = writer;
         if (writing == null) {
