@@ -48,6 +48,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
     private static final int PARSED_BYTES_MAX = 256 << 10;
 
+    /// How many records may share their invalidations.
+    private static final int BATCH_RECORDS_MAX = 64;
+
     private final @Nullable Consumer<String> failed;
     private final Clock clock;
     private final CommandFinder finder;
@@ -68,6 +71,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final ReceivedLibraries libraries = new ReceivedLibraries();
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript script;
+    private int batchRecordsLeft;
 
     /// Set while a slow record holds locks.
     private LongCommands.@Nullable Running slow;
@@ -133,6 +137,20 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         keyspace.afterReplicatedWrite();
     }
 
+    /// Lets the next records share their invalidations for clients in broadcast mode, as the commands of a client's
+    /// batch do. The caller must call [#endBatch()] after the last one.
+    public void continueBatch() {
+        if (batchRecordsLeft <= 0) {
+            batchRecordsLeft = BATCH_RECORDS_MAX;
+        }
+    }
+
+    /// Sends the invalidations that wait.
+    public void endBatch() {
+        batchRecordsLeft = 0;
+        notifier.invalidator().endBatch();
+    }
+
     /// @param next the address after the commands that are parsed already
     private void runTogether(long address, long next, long end) {
         lockAll(next, end);
@@ -162,7 +180,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void release() {
         held.release();
-        notifier.invalidator().endBatch();
+        if (--batchRecordsLeft <= 0) {
+            endBatch();
+        }
         var ended = slow;
         if (ended != null) {
             slow = null;

@@ -158,6 +158,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
             }
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
                 if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
+                    applier.continueBatch();
                     applier.apply(Frame.db(frame), Frame.payload(frame), Frame.length(frame));
                 }
             }
@@ -165,6 +166,10 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
             data.recovery().missingWrites().applyFailed();
             throw new IllegalStateException(e);
+        } finally {
+            if (applier != null) {
+                applier.endBatch();
+            }
         }
     }
 

@@ -9,6 +9,7 @@ import io.lettuce.core.TrackingArgs;
 import io.lettuce.core.support.caching.CacheAccessor;
 import io.lettuce.core.support.caching.ClientSideCaching;
 import io.redpoll.node.TestServers;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Seed;
 import java.io.IOException;
@@ -21,6 +22,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +33,30 @@ class CachingClientsTest {
     private static final int KEYS = 20;
     private static final int ROUNDS = 300;
     private static final int BATCH = 4;
+
+    /// Otherwise a replica with thousands of such clients would fall behind its master.
+    @Test
+    void replicaSendsOneBroadcastForManyWrites() throws IOException {
+        int writes = 1_000;
+        try (var master = TestServers.start();
+                var replica = TestServers.start("--replicaof", "127.0.0.1 " + master.port());
+                var writer = new RespClient(master.port());
+                var tracker = new RespClient(replica.port())) {
+            Await.info(tracker, "replication", "master_link_status:up");
+            tracker.ask("HELLO 3");
+            assertEquals("+OK", tracker.ask("CLIENT TRACKING ON BCAST"));
+
+            writer.sendInline(IntStream.range(0, writes)
+                    .mapToObj(i -> "SET key" + i + " value")
+                    .collect(Collectors.joining("\r\n")));
+
+            int messages = 0;
+            for (int keys = 0; keys < writes; messages++) {
+                keys += tracker.read().split("key", -1).length - 1;
+            }
+            assertTrue(messages < writes, messages + " messages");
+        }
+    }
 
     /// A client with one connection, which reads several keys at once and caches the values.
     private static final class Keeper implements AutoCloseable {
