@@ -9,6 +9,7 @@ import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.node.command.CommandException;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,9 @@ final class RedisLibrary {
     private static final int DEBUG = 0;
     private static final int WARNING = 3;
     private static final int LOGGED_CHARACTERS_MAX = 16 * 1024;
+
+    /// Later loads of a library have no time limit, and may run with another `loglevel`.
+    private static final int LOAD_LINES_MAX = 100;
     private static final int REPL_AOF = 1;
     private static final int REPL_REPLICA = 2;
     private static final int REPL_ALL = REPL_AOF | REPL_REPLICA;
@@ -35,7 +39,7 @@ final class RedisLibrary {
         var table = new LuaTable(run, 0, 32);
         add(run, table, "call", RedisLibrary::call);
         add(run, table, "pcall", RedisLibrary::pcall);
-        add(run, table, "log", RedisLibrary::log);
+        add(run, table, "log", call -> log(call, false));
         add(run, table, "sha1hex", RedisLibrary::sha1hex);
         add(run, table, "error_reply", RedisLibrary::errorReply);
         add(run, table, "status_reply", RedisLibrary::statusReply);
@@ -70,9 +74,16 @@ final class RedisLibrary {
             }
             table.put(run, redis.keyAt(slot), redis.valueAt(slot));
         }
-        for (var name : new String[] {"log", "error_reply", "status_reply", "sha1hex"}) {
+        for (var name : new String[] {"error_reply", "status_reply", "sha1hex"}) {
             table.put(run, name, redis.get(LuaString.of(name)));
         }
+        var calls = new AtomicLong();
+        // A function of the library may keep this one, and call it after the load.
+        add(
+                run,
+                table,
+                "log",
+                call -> log(call, call.run().isRepeatable() && calls.incrementAndGet() > LOAD_LINES_MAX));
         table.put(run, "register_function", register);
         return table;
     }
@@ -133,7 +144,7 @@ final class RedisLibrary {
         return new LuaError(error(call.run(), message));
     }
 
-    private static void log(HostCall call) {
+    private static void log(HostCall call, boolean isMuted) {
         if (call.count() < 2) {
             throw raise(call, "redis.log() requires two arguments or more.");
         }
@@ -149,7 +160,7 @@ final class RedisLibrary {
             case 2 -> Level.INFO;
             default -> Level.WARNING;
         };
-        if (LOG.isLoggable(severity)) {
+        if (!isMuted && LOG.isLoggable(severity)) {
             LOG.log(severity, "{0}", message(call));
         }
     }

@@ -3,6 +3,7 @@ package io.redpoll.node.scripting;
 import static io.redpoll.node.Transcript.transcript;
 import static io.redpoll.node.Transcript.transcriptOfOurs;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
@@ -302,6 +303,21 @@ class EvalCommandsTest {
             client.ask("EVAL \"local s = string.rep('x', 1e6) redis.log(redis.LOG_WARNING, 'begin', s, s)\" 0");
             assertTrue(log.text().contains("begin xxx"));
             assertTrue(log.text().length() < 20_000);
+        }
+    }
+
+    @Test
+    void libraryLogsOnlyItsFirstLinesWhileItLoads() throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port());
+                var log = new LogWatch()) {
+            client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal log = redis.log for i = 1, 101 do log(3, 'line', i) end"
+                    + " redis.register_function('f', function() log(3, 'called') end)\"");
+            client.ask("FCALL f 0");
+
+            assertTrue(log.text().contains("line 100"));
+            assertFalse(log.text().contains("line 101"));
+            assertTrue(log.text().contains("called"));
         }
     }
 
