@@ -6,6 +6,7 @@ import static io.redpoll.sentinel.Deployment.monitoring;
 import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
@@ -137,6 +138,10 @@ class StartFromOldFilesTest {
     private int startSentinel() throws Exception {
         int port = all.sentinel(Ports.take(), "only", monitoring(master, 1));
         all.awaitEach("SENTINEL REPLICAS mymaster", "master-link-status, $ok");
+        var role = all.directoryOf(master).resolve("last-role");
+        Await.until(
+                "the master remembers the sentinel",
+                () -> Files.readString(role).contains("sentinels true"));
         return port;
     }
 
