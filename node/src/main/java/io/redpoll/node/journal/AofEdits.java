@@ -3,8 +3,6 @@ package io.redpoll.node.journal;
 import io.redpoll.node.config.JournalConfig;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.ValueLayout;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,13 +45,7 @@ public final class AofEdits {
     }
 
     static boolean isAccepted(Disk disk, Path file) throws IOException {
-        if (!disk.exists(markOf(file))) {
-            return false;
-        }
-        try (var arena = Arena.ofConfined()) {
-            var mark = disk.map(markOf(file), arena).toArray(ValueLayout.JAVA_BYTE);
-            return new String(mark, StandardCharsets.ISO_8859_1).equals(describe(disk, file));
-        }
+        return disk.exists(markOf(file)) && disk.readText(markOf(file)).equals(describe(disk, file));
     }
 
     /// Called when a file of the log is deleted.

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,13 @@ public interface Disk {
 
     /// Maps the whole file for reading, until the arena is closed.
     MemorySegment map(Path path, Arena arena) throws IOException;
+
+    /// Reads a small file of UTF-8 text.
+    default String readText(Path path) throws IOException {
+        try (var arena = Arena.ofConfined()) {
+            return new String(map(path, arena).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);
+        }
+    }
 
     /// Replaces `to` atomically. Durable after [#syncDirectory(Path)].
     void rename(Path from, Path to) throws IOException;

@@ -1,8 +1,6 @@
 package io.redpoll.node.journal;
 
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -80,10 +78,7 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
     }
 
     private static NodeState read(Path path, Disk disk) throws IOException {
-        String text;
-        try (var arena = Arena.ofConfined()) {
-            text = new String(disk.map(path, arena).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);
-        }
+        var text = disk.readText(path);
         try {
             var lines = text.split("\n", -1);
             var state = new NodeState(

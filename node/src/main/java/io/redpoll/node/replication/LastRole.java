@@ -3,9 +3,6 @@ package io.redpoll.node.replication;
 import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.journal.Disk;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.ValueLayout;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -39,10 +36,7 @@ record LastRole(long ledEpoch, @Nullable Leader following, String configured, St
         if (!disk.exists(path)) {
             return null;
         }
-        String text;
-        try (var arena = Arena.ofConfined()) {
-            text = new String(disk.map(path, arena).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);
-        }
+        var text = disk.readText(path);
         try {
             var lines = text.split("\n", -1);
             if (!lines[0].equals(HEAD)) {
