@@ -304,9 +304,9 @@ public final class ShardMember implements AutoCloseable {
         var reply = role.lead(request);
         if (reply.getLeading()) {
             electedAtNs = data.time().nowNs();
-        }
-        if (reply.getLeading() && request.hasLease()) {
-            leaseGranted(request.getLease());
+            if (request.hasLease()) {
+                leaseGranted(request.getLease());
+            }
         }
         return reply;
     }
