@@ -1,18 +1,32 @@
 package io.redpoll.node.journal;
 
 import io.redpoll.node.config.JournalConfig;
+import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.ValueLayout;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /// A file that says that the node has run without its log, so that any number of writes may be missing there.
 ///
 /// It has the name and length of the last increment. So the next record or rewrite ends its effect.
 public record OutdatedMark(JournalConfig config, Disk disk) {
+    private static final Logger LOG = Logger.getLogger(OutdatedMark.class.getName());
+
+    /// Like [#set()], but only logs a failure.
+    public void setOrWarn() {
+        try {
+            set();
+        } catch (IOException e) {
+            LOG.log(
+                    Level.WARNING,
+                    "Cannot mark the append-only file as outdated, so a start with appendonly yes would trust it: {0}",
+                    ErrorText.of(e));
+        }
+    }
+
     /// Marks the log as it is now, if there is one. No writer may be using it.
-    public void set() throws IOException {
+    void set() throws IOException {
         var manifest = Manifest.read(disk, config.path(), config.appendFile());
         if (!manifest.increments().isEmpty() && !isSet(manifest)) {
             disk.replace(path(), endOf(manifest));
@@ -20,13 +34,9 @@ public record OutdatedMark(JournalConfig config, Disk disk) {
     }
 
     boolean isSet(Manifest manifest) throws IOException {
-        if (manifest.increments().isEmpty() || !disk.exists(path())) {
-            return false;
-        }
-        try (var arena = Arena.ofConfined()) {
-            var text = new String(disk.map(path(), arena).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);
-            return text.equals(endOf(manifest));
-        }
+        return !manifest.increments().isEmpty()
+                && disk.exists(path())
+                && disk.readText(path()).equals(endOf(manifest));
     }
 
     private String endOf(Manifest manifest) throws IOException {

@@ -63,13 +63,12 @@ public final class Recovery implements AutoCloseable {
     private final Journal journal;
     private final MissingWrites missing = new MissingWrites();
     private StoredLibraries libraries = StoredLibraries.NONE;
-    private @Nullable SavedPosition savedPosition;
+    private final RdbPositions positions;
 
-    /// Where the log ended at the start, if it is outdated or was made from this node's RDB file; otherwise -1.
-    private volatile long oldLogEnd = -1;
+    /// The journal position at the end of an outdated log. It is -1 if the node has not started from one.
+    private volatile long outdatedLogEnd = -1;
 
     private Consumer<Keyspace> afterReplayedCommand = _ -> {};
-    private final Supplier<String> shardId;
     private final Supplier<Keyspace> keyspaces;
     private final Consumer<IOException> fatal;
 
@@ -99,7 +98,8 @@ public final class Recovery implements AutoCloseable {
         this.disk = disk;
         this.dispatch = dispatch;
         this.journal = dispatch.journal();
-        this.shardId = shardId;
+        this.positions =
+                new RdbPositions(journal, () -> dispatch.state().slots().self() + "/" + shardId.get());
         this.keyspaces = keyspaces;
         this.fatal = fatal;
     }
@@ -149,10 +149,10 @@ public final class Recovery implements AutoCloseable {
         TemporaryFile.deleteAbandoned(disk, config.directory());
         var snapshot = snapshots.get();
         if (!config.appendOnly()) {
-            markOutdated(config);
+            new OutdatedMark(config, disk).setOrWarn();
             if (disk.exists(snapshot.path())) {
                 load(snapshot);
-                goOnFromSnapshot();
+                positions.continueJournal();
             }
             return null;
         }
@@ -169,44 +169,24 @@ public final class Recovery implements AutoCloseable {
             throw e;
         }
         journal.resetTo(loaded.end(), loaded.epochs());
-        boolean isOld = loaded.outdated() || (loaded.lastEpoch() == 0 && savedPosition() != null);
-        oldLogEnd = isOld ? loaded.end() : -1;
+        outdatedLogEnd = loaded.outdated() ? loaded.end() : -1;
+        if (loaded.commands() > 0) {
+            positions.noteLoaded(null); // the data is no longer that of the base
+        }
         writer = AofWriter.start(journal, config, disk, dispatch.clock(), loaded, this::stopWriting);
         return loaded;
     }
 
-    /// Continues the journal from the position in the RDB file, so that neither this node nor its replicas need a full
-    /// resynchronization.
-    private void goOnFromSnapshot() {
-        var saved = savedPosition();
-        if (saved != null) {
-            journal.resetTo(saved.offset(), saved.epochs());
-            journal.activate();
-        }
-    }
-
     /// The position in the RDB file that was loaded, also as the base of a log; null unless this node has saved it.
     public @Nullable SavedPosition savedPosition() {
-        var saved = savedPosition;
-        return saved != null && saved.owner().equals(positionOwner()) ? saved : null;
+        return positions.own();
     }
 
     /// The current journal position, to be saved in an RDB file. Called while a snapshot begins.
     ///
     /// @return empty if the journal does not record every change, or if a write is missing from the data
     public String position() {
-        if (!journal.isActive() || missing.any()) {
-            return "";
-        }
-        var base = savedPosition();
-        // Without an epoch, nothing was written since an RDB file became the base of the log.
-        return base != null && journal.epochs().starts().isEmpty() && loadedCommands == 0 && journal.end() == 0
-                ? base.text()
-                : new SavedPosition(positionOwner(), journal.end(), journal.epochs()).text();
-    }
-
-    private String positionOwner() {
-        return dispatch.state().slots().self() + "/" + shardId.get();
+        return journal.isActive() && !missing.any() ? positions.current().text() : "";
     }
 
     private void load(SnapshotConfig snapshot) throws IOException {
@@ -233,7 +213,7 @@ public final class Recovery implements AutoCloseable {
         }
         var load = newLoad(path, address, size, into, dropsExpired);
         long bytes = run(load, this::loadLibrary);
-        savedPosition = load.position();
+        positions.noteLoaded(load.position());
         return bytes;
     }
 
@@ -331,7 +311,8 @@ public final class Recovery implements AutoCloseable {
         if (missing.any()) {
             throw new IOException("a write of the master could not be applied here, and only the present file has it");
         }
-        if (journal.end() == oldLogEnd && dispatch.state().master().isEmpty()) {
+        boolean isOld = journal.end() == outdatedLogEnd || positions.isUnchangedBase();
+        if (isOld && dispatch.state().master().isEmpty()) {
             throw new IOException(
                     "this node waits for an election, and only the present files show the age of its data");
         }
@@ -356,18 +337,7 @@ public final class Recovery implements AutoCloseable {
 
     private void switchOff(AofWriter writing) throws IOException {
         writing.switchOff();
-        markOutdated(writing.config());
-    }
-
-    private void markOutdated(JournalConfig files) {
-        try {
-            new OutdatedMark(files, disk).set();
-        } catch (IOException e) {
-            LOG.log(
-                    Level.WARNING,
-                    "Cannot mark the append-only file as outdated, so a start with appendonly yes would trust it: {0}",
-                    ErrorText.of(e));
-        }
+        new OutdatedMark(writing.config(), disk).setOrWarn();
     }
 
     private AofLoadResult load(Keyspace into, Runnable afterCommand) throws IOException {
