@@ -186,6 +186,19 @@ final class Deployment implements AutoCloseable {
         awaitEach("INFO sentinel", ",sentinels=" + running().size() + "\\r");
     }
 
+    /// Waits until a node has saved that a sentinel monitors it.
+    void awaitKnownSentinel(int node) {
+        var role = directoryOf(node).resolve("last-role");
+        Await.until(
+                "the node remembers the sentinel", () -> Files.readString(role).contains("sentinels true"));
+    }
+
+    /// Waits until the append-only file has been rewritten once, as a new replica does.
+    void awaitFirstRewrite(int node) {
+        await(node, "INFO persistence", "aof_rewrites:1");
+        await(node, "INFO persistence", "aof_rewrite_in_progress:0");
+    }
+
     void awaitMaster(int port) {
         awaitEach("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", "$" + port + "]");
     }

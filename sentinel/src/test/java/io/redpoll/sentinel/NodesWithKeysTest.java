@@ -97,8 +97,7 @@ class NodesWithKeysTest {
         meet(moved);
         await(moved, "CLUSTER REPLICATE " + id(owner), "+OK");
         await(moved, "DBSIZE", ":1");
-        await(moved, "INFO persistence", "aof_rewrites:1");
-        await(moved, "INFO persistence", "aof_rewrite_in_progress:0");
+        all.awaitFirstRewrite(moved);
         var files = all.directoryOf(moved).resolve("appendonlydir");
         var former = Files.createDirectory(files.resolveSibling("former"));
         all.stopNode(moved);
@@ -131,8 +130,7 @@ class NodesWithKeysTest {
         all.startNode(owner);
         await(owner, "SET c second", "+OK");
 
-        await(owner, "INFO persistence", "aof_rewrites:1");
-        await(owner, "INFO persistence", "aof_rewrite_in_progress:0");
+        all.awaitFirstRewrite(owner);
         all.restartNode(owner);
 
         await(owner, "GET c", "$second");
@@ -143,8 +141,7 @@ class NodesWithKeysTest {
     void rdbFileKeepsItsPositionInAStartWithAnAppendOnlyFile() throws Exception {
         assertEquals("+OK", ask(other, "CLUSTER REPLICATE " + id(owner)));
         await(other, "DBSIZE", ":1");
-        await(other, "INFO persistence", "aof_rewrites:1");
-        await(other, "INFO persistence", "aof_rewrite_in_progress:0");
+        all.awaitFirstRewrite(other);
         all.stopNode(other);
         assertEquals("+OK", ask(owner, "SET c second"));
         assertEquals("+OK", ask(owner, "SAVE"));

@@ -6,7 +6,6 @@ import static io.redpoll.sentinel.Deployment.monitoring;
 import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
@@ -130,18 +129,14 @@ class StartFromOldFilesTest {
         assertEquals("+OK", ask(master, "SET key first"));
         await(replica, "GET key", "$first");
         if (ofReplica.contains(WITH_LOG)) {
-            await(replica, "INFO persistence", "aof_rewrites:1");
-            await(replica, "INFO persistence", "aof_rewrite_in_progress:0");
+            all.awaitFirstRewrite(replica);
         }
     }
 
     private int startSentinel() throws Exception {
         int port = all.sentinel(Ports.take(), "only", monitoring(master, 1));
         all.awaitEach("SENTINEL REPLICAS mymaster", "master-link-status, $ok");
-        var role = all.directoryOf(master).resolve("last-role");
-        Await.until(
-                "the master remembers the sentinel",
-                () -> Files.readString(role).contains("sentinels true"));
+        all.awaitKnownSentinel(master);
         return port;
     }
 

@@ -39,13 +39,15 @@ final class LeaderlessPause {
     /// each slot.
     ///
     /// @param alsoReads whether commands that only read wait as well
-    synchronized void pauseWrites(long milliseconds, boolean alsoReads) {
+    /// @return the number of the pause
+    synchronized long pauseWrites(long milliseconds, boolean alsoReads) {
         pauses.begin(alsoReads ? ServingState.PAUSED | ServingState.BETWEEN_LEADERS : ServingState.PAUSED);
         long begun = ++pause;
         if (pauseTimeout != null) {
             pauseTimeout.cancel(false);
         }
         pauseTimeout = timer.schedule(() -> endPause(begun), milliseconds, TimeUnit.MILLISECONDS);
+        return begun;
     }
 
     /// Ends the pause that [#pauseWrites(long, boolean)] began, so that writes continue.
@@ -53,7 +55,8 @@ final class LeaderlessPause {
         endPause(pause);
     }
 
-    private synchronized void endPause(long begun) {
+    /// Ends the pause with this number, unless another one has replaced it.
+    synchronized void endPause(long begun) {
         if (begun == pause) {
             pauses.end(isOver ? ServingState.PAUSED | ServingState.BETWEEN_LEADERS : ServingState.PAUSED);
         }

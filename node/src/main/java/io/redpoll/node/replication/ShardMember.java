@@ -103,6 +103,7 @@ public final class ShardMember implements AutoCloseable {
     private final RoleEffects effects;
     private final StandaloneRole standalone;
     private final FeedAdmission admission;
+    private final LostWritesCheck lostWrites;
 
     private StartFiles startFiles = StartFiles.NONE;
     private volatile @Nullable Long electedAtNs;
@@ -144,6 +145,7 @@ public final class ShardMember implements AutoCloseable {
                 journal,
                 () -> data.recovery().isAppendOnly());
         leaderlessPause = new LeaderlessPause(state, data.dispatch().pauses(), timer);
+        lostWrites = new LostWritesCheck(data, identity, leaderlessPause);
         standalone = new StandaloneRole(identity, data, config, directory, disk);
         agreement = new StrictAgreement(
                 feeds.quorum(), journal, () -> standalone.hasSentinels() || hasSentinels.getAsBoolean(), data.time());
@@ -260,6 +262,8 @@ public final class ShardMember implements AutoCloseable {
             standalone.resume(role, effects, loaded, gate.config());
             if (!standalone.hasSentinels()) {
                 writeLease.forgetTerms();
+            } else if (loaded == null && role.isLeading()) {
+                lostWrites.begin();
             }
         }
     }
@@ -573,17 +577,31 @@ public final class ShardMember implements AutoCloseable {
     // Requests of followers.
 
     /// Returns the reason why a follower is refused; null if it is accepted. A leader steps down if the follower
-    /// reports a newer epoch.
+    /// reports a newer epoch, or has writes that the leader has lost.
     ///
     /// @param host the follower's address
     @Nullable
     Refusal admit(Hello hello, String host) {
+        if (lostWrites.isOpen()) {
+            checkForLostWrites(hello);
+        }
         if (role.isNewer(hello)) {
             synchronized (this) {
                 role.heard(hello);
             }
         }
         return admission.objection(hello, host);
+    }
+
+    /// Makes a restarted master wait for an election if a replica has newer data.
+    private synchronized void checkForLostWrites(Hello hello) {
+        if (role.isLeading() && lostWrites.findsLostWrites(hello)) {
+            startFiles = StartFiles.of(null, data, identity, gate.config());
+            master.caughtUp(false);
+            effects.holdCommands();
+            role.stepDown("a replica has writes that this node has lost in its restart. The sentinels will elect a"
+                    + " master. If there are no sentinels, send REPLICAOF NO ONE to the node with the newest data");
+        }
     }
 
     Refusal refusal(String reason) {

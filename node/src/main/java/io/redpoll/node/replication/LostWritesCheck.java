@@ -1,0 +1,61 @@
+package io.redpoll.node.replication;
+
+import io.redpoll.node.consensus.EpochTables;
+import io.redpoll.node.consensus.NodeIdentity;
+import io.redpoll.proto.rpc.Hello;
+import io.redpoll.proto.rpc.Position;
+import org.jspecify.annotations.Nullable;
+
+/// Finds out whether a monitored master has lost writes in a restart without an append-only file. Only its replicas
+/// know that, so its first writes wait for them.
+///
+/// Such a master does not simply wait for an election, because its replicas or its sentinels may be gone for good.
+/// Safe for any thread.
+final class LostWritesCheck {
+    /// A running replica connects within this time.
+    private static final long WAIT_MS = 2_500;
+
+    private final LocalData data;
+    private final NodeIdentity identity;
+    private final LeaderlessPause pause;
+
+    /// The end of the journal after the restart; null if there is nothing to check.
+    private volatile @Nullable Position start;
+
+    private volatile long pauseNumber;
+
+    LostWritesCheck(LocalData data, NodeIdentity identity, LeaderlessPause pause) {
+        this.data = data;
+        this.identity = identity;
+        this.pause = pause;
+    }
+
+    /// Called when the master has begun its epoch, before clients can write.
+    void begin() {
+        pauseNumber = pause.pauseWrites(WAIT_MS, false);
+        start = data.position();
+    }
+
+    /// Whether the master has taken no write since its restart.
+    boolean isOpen() {
+        return data.position().equals(start);
+    }
+
+    /// Compares the journal of a replica with the master's. If it has just the loaded writes, the pause ends.
+    ///
+    /// @return whether the replica has writes that the master lacks
+    boolean findsLostWrites(Hello replica) {
+        if (!isOpen() || !replica.getShardId().equals(identity.shardId()) || replica.getHistoryCount() == 0) {
+            return false;
+        }
+        var journal = data.journal();
+        long common = EpochTables.commonOffset(journal.epochs(), journal.end(), replica);
+        if (common < replica.getOffset()) {
+            return true;
+        }
+        if (common == journal.epochs().starts().getLast().offset()) {
+            pause.endPause(pauseNumber);
+        }
+        return false;
+    }
+}
