@@ -20,7 +20,8 @@ import java.util.function.Predicate;
 ///
 /// Shared by all event loops, guarded by its own monitor. [#any()] is a single memory read, which is the only cost if
 /// no key is watched. A key is registered and touched under its slot's lock, so a command that checks [#any()] under
-/// that lock misses no watch.
+/// that lock misses no watch. As in Redis, a key forgets the transactions that it has marked, so that its next
+/// changes cost nothing.
 final class Watches {
     /// The approximate heap memory of a watched key, without its name.
     private static final int KEY_HEAP_BYTES = 400;
@@ -44,7 +45,7 @@ final class Watches {
     synchronized void watch(Transaction transaction, int db, Slice key) {
         var watched = NamedKey.of(db, key);
         var watching = transactionsOfKey.get(watched);
-        if (watching != null && watching.contains(transaction)) {
+        if (transaction.isTouched() || (watching != null && watching.contains(transaction))) {
             return;
         }
         transaction.session().hold(heapBytes(watched));
@@ -71,13 +72,17 @@ final class Watches {
         long heapBytes = 0;
         for (var key : keys) {
             heapBytes += heapBytes(key);
-            var watching = transactionsOfKey.get(key);
-            if (watching != null && watching.remove(transaction) && watching.isEmpty()) {
-                transactionsOfKey.remove(key);
-            }
+            remove(transaction, key);
         }
         transaction.session().hold(-heapBytes);
-        reassess();
+    }
+
+    private void remove(Transaction transaction, NamedKey key) {
+        var watching = transactionsOfKey.get(key);
+        if (watching != null && watching.remove(transaction) && watching.isEmpty()) {
+            transactionsOfKey.remove(key);
+            reassess();
+        }
     }
 
     synchronized int keys() {
@@ -95,12 +100,12 @@ final class Watches {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
             return; // too long to be watched
         }
-        var watching = transactionsOfKey.get(NamedKey.of(db, key));
+        var changed = NamedKey.of(db, key);
+        var watching = transactionsOfKey.get(changed);
         if (watching != null) {
-            for (var transaction : watching) {
-                if (isConcerned.test(transaction)) {
-                    transaction.touch();
-                }
+            for (var transaction : watching.stream().filter(isConcerned).toList()) {
+                transaction.touch();
+                remove(transaction, changed);
             }
         }
     }
@@ -119,8 +124,7 @@ final class Watches {
 
     /// Called when all data was replaced.
     synchronized void touchAll() {
-
-        transactionsOfKey.values().forEach(watching -> watching.forEach(Transaction::touch));
+        touchWhere((_, _) -> true);
     }
 
     /// Called before many keys change at once: marks the transactions that watch one of them, so that EXEC does
@@ -128,11 +132,14 @@ final class Watches {
     ///
     /// @param isChanged whether a key of a database will change
     synchronized void touchWhere(BiPredicate<Integer, Slice> isChanged) {
-
-        transactionsOfKey.forEach((watched, watching) -> {
-            if (isChanged.test(watched.db, nameBytes.of(watched.name))) {
-                watching.forEach(Transaction::touch);
+        transactionsOfKey.entrySet().removeIf(entry -> {
+            var watched = entry.getKey();
+            boolean isTouched = isChanged.test(watched.db, nameBytes.of(watched.name));
+            if (isTouched) {
+                entry.getValue().forEach(Transaction::touch);
             }
+            return isTouched;
         });
+        reassess();
     }
 }

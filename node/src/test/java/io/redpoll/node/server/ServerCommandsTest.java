@@ -79,6 +79,8 @@ class ServerCommandsTest {
             assertEquals("+OK", peer.ask("AUTH secret"));
             assertEquals("+OK", peer.ask("WATCH a b"));
             assertTrue(peer.ask("INFO clients").contains("total_watched_keys:2\\r"));
+            assertEquals("+OK", peer.ask("SET a 1"));
+            assertTrue(peer.ask("INFO clients").contains("total_watched_keys:1\\r"), "a changed key is forgotten");
             assertTrue(peer.ask("INFO stats").contains("acl_access_denied_auth:1\\r"));
         }
     }
