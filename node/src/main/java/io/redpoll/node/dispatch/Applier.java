@@ -48,9 +48,6 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
     private static final int PARSED_BYTES_MAX = 256 << 10;
 
-    /// How many records may share their invalidations.
-    private static final int BATCH_RECORDS_MAX = 64;
-
     private final @Nullable Consumer<String> failed;
     private final Clock clock;
     private final CommandFinder finder;
@@ -71,7 +68,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final ReceivedLibraries libraries = new ReceivedLibraries();
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript script;
-    private int batchRecordsLeft;
+    private boolean isInBatch;
 
     /// Set while a slow record holds locks.
     private LongCommands.@Nullable Running slow;
@@ -139,15 +136,13 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Lets the next records share their invalidations for clients in broadcast mode, as the commands of a client's
     /// batch do. The caller must call [#endBatch()] after the last one.
-    public void continueBatch() {
-        if (batchRecordsLeft <= 0) {
-            batchRecordsLeft = BATCH_RECORDS_MAX;
-        }
+    public void beginBatch() {
+        isInBatch = true;
     }
 
     /// Sends the invalidations that wait.
     public void endBatch() {
-        batchRecordsLeft = 0;
+        isInBatch = false;
         notifier.invalidator().endBatch();
     }
 
@@ -180,7 +175,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void release() {
         held.release();
-        if (--batchRecordsLeft <= 0) {
+        if (!isInBatch) {
             endBatch();
         }
         var ended = slow;

@@ -156,9 +156,9 @@ final class FollowerData implements Follower.Node, AutoCloseable {
             if (applier == null) {
                 applier = data.applier(data.keyspace());
             }
+            applier.beginBatch();
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
                 if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
-                    applier.continueBatch();
                     applier.apply(Frame.db(frame), Frame.payload(frame), Frame.length(frame));
                 }
             }
