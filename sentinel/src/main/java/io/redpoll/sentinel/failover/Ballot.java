@@ -88,7 +88,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     public Outcome count(Collection<PromiseReply> all, Candidacy candidacy) {
         var answers = markUnrelated(all.stream()
                 .filter(reply -> shard.node(reply.getNodeId()).isPresent())
-                .map(reply -> isStillInFormerShard(reply) ? withoutData(reply) : reply)
+                .map(reply -> !candidacy.isForced() && isStillInFormerShard(reply) ? withoutData(reply) : reply)
                 .toList());
         var replies = counted(answers, candidacy);
         var wanted = candidacy.node();
@@ -132,7 +132,8 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
         return !shard.plain()
                 && !reply.getShardId().isEmpty()
                 && !reply.getShardId().equals(shard.id())
-                && !reply.getNodeId().equals(shard.master().getId());
+                && (shard.epoch() > 0
+                        || !reply.getNodeId().equals(shard.master().getId()));
     }
 
     private static PromiseReply withoutData(PromiseReply reply) {

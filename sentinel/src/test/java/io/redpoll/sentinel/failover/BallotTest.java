@@ -146,6 +146,19 @@ class BallotTest {
         var ballot = Ballot.by("sentinel", shard(1, 0), 2);
 
         assertEquals("m", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
+        assertNull(ballot.count(replies, Ballot.Candidacy.of("b", true)).winner());
+    }
+
+    @Test
+    void masterThatIsStillInItsFormerShardIsReplaced() {
+        var moving = at("m", 9, 900).toBuilder().setGranted(false).setShardId("former");
+        var restarted = at("a", 1, 100).toBuilder().setCaughtUp(false).setKeys(1);
+        var empty = promise("b").toBuilder().setCaughtUp(false);
+        var replies = List.of(moving.build(), restarted.build(), empty.build());
+
+        var ballot = Ballot.by("sentinel", shard(1, 0), 2);
+
+        assertEquals("a", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
     }
 
     @Test
