@@ -290,7 +290,7 @@ public final class Follower {
         if (!wantsEverything) {
             hello.addAllHistory(EpochTables.toWire(journal.epochs())).setOffset(journal.end());
         }
-        return hello.build();
+        return hello.setHasKeys(hello.getHistoryCount() == 0 && node.keys() > 0).build();
     }
 
     /// Whether an operator has named the leader, so that it may be any kind of server.

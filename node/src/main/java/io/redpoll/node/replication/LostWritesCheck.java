@@ -43,10 +43,13 @@ final class LostWritesCheck {
 
     /// Compares the journal of a replica with the master's. If it has just the loaded writes, the pause ends.
     ///
-    /// @return whether the replica has writes that the master lacks
+    /// @return whether the replica may have writes that the master lacks
     boolean findsLostWrites(Hello replica) {
-        if (!isOpen() || !replica.getShardId().equals(identity.shardId()) || replica.getHistoryCount() == 0) {
+        if (!isOpen() || !replica.getShardId().equals(identity.shardId())) {
             return false;
+        }
+        if (replica.getHistoryCount() == 0) {
+            return replica.getHasKeys(); // only an election compares the positions of such files
         }
         var journal = data.journal();
         long common = EpochTables.commonOffset(journal.epochs(), journal.end(), replica);

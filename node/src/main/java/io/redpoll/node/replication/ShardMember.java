@@ -593,13 +593,13 @@ public final class ShardMember implements AutoCloseable {
         return admission.objection(hello, host);
     }
 
-    /// Makes a restarted master wait for an election if a replica has newer data.
+    /// Makes a restarted master wait for an election if a replica may have newer data.
     private synchronized void checkForLostWrites(Hello hello) {
         if (role.isLeading() && lostWrites.findsLostWrites(hello)) {
             startFiles = StartFiles.of(null, data, identity, gate.config());
             master.caughtUp(false);
             effects.holdCommands();
-            role.stepDown("a replica has writes that this node has lost in its restart. The sentinels will elect a"
+            role.stepDown("a replica may have writes that this node has lost in its restart. The sentinels will elect a"
                     + " master. If there are no sentinels, send REPLICAOF NO ONE to the node with the newest data");
         }
     }
