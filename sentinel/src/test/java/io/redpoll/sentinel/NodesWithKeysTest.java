@@ -159,6 +159,31 @@ class NodesWithKeysTest {
     }
 
     @Test
+    @Needs(TIME)
+    void replicaDoesNotSaveItsFormerPositionAfterAReset() throws Exception {
+        int replica = all.node(options + " --appendonly no");
+        meet(replica);
+        var replicate = "CLUSTER REPLICATE " + id(owner);
+        await(replica, replicate, "+OK");
+        await(replica, "DBSIZE", ":1");
+        assertEquals("+OK", ask(replica, "SAVE"));
+        all.restartNode(replica);
+        await(replica, "INFO replication", "master_link_status:up");
+        assertEquals("+OK", ask(replica, "CLUSTER RESET"));
+        meet(replica);
+
+        all.stopNode(owner);
+        await(replica, replicate, "+OK");
+        await(replica, "INFO replication", "role:slave");
+        assertEquals("+OK", ask(replica, "SAVE"));
+        all.stopNode(replica);
+        all.startNode(owner);
+        all.startNode(replica);
+
+        await(replica, "DBSIZE", ":1");
+    }
+
+    @Test
     void masterThatImportsASlotCannotBecomeAReplica() throws IOException {
         assertEquals("+OK", ask(other, "CLUSTER SETSLOT " + SLOT + " IMPORTING " + id(owner)));
 

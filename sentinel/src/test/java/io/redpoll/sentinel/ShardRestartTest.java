@@ -43,6 +43,8 @@ class ShardRestartTest {
         /// `appendonly` was switched off, and is on again after the restart.
         OUTDATED_LOG,
         RDB,
+        /// A version that has no expiry times of fields.
+        OLD_RDB,
         /// `appendonly` is on only after the restart.
         RDB_AS_BASE,
         /// No write was saved.
@@ -53,7 +55,7 @@ class ShardRestartTest {
         }
 
         boolean restartsWithLog() {
-            return this != RDB && this != NOTHING;
+            return beginsWithLog() || this == RDB_AS_BASE;
         }
 
         boolean getsEveryWrite() {
@@ -73,14 +75,6 @@ class ShardRestartTest {
         boolean isPossible() {
             return (newest == Newest.MASTER ? master : replica) != Source.NOTHING
                     && !(newest == Newest.REPLICA && master.getsEveryWrite());
-        }
-
-        /// See "An election after a restart without data" in docs/limitations.md.
-        boolean isKnownGap() {
-            return mode == Mode.MONITORED
-                    && newest == Newest.REPLICA
-                    && !master.restartsWithLog()
-                    && (replica == Source.EDITED_LOG || replica == Source.RDB_AS_BASE);
         }
 
         @Override
@@ -106,8 +100,7 @@ class ShardRestartTest {
                 }
             }
         }
-        restarts.removeIf(restart -> !restart.isPossible() || restart.isKnownGap());
-        return Rotation.sample(restarts, 4);
+        return Rotation.sample(restarts.stream().filter(Restart::isPossible).toList(), 4);
     }
 
     @BeforeEach
@@ -211,6 +204,10 @@ class ShardRestartTest {
         switch (source) {
             case OUTDATED_LOG -> assertEquals("+OK", ask(node, "CONFIG SET appendonly no"));
             case RDB, RDB_AS_BASE -> assertEquals("+OK", ask(node, "SAVE"));
+            case OLD_RDB -> {
+                assertEquals("+OK", ask(node, "CONFIG SET rdb-version 10"));
+                assertEquals("+OK", ask(node, "SAVE"));
+            }
             case LOG, EDITED_LOG, NOTHING -> {}
         }
     }

@@ -123,6 +123,22 @@ class StartFromOldFilesTest {
         await(master, "INFO persistence", "aof_last_bgrewrite_status:err");
     }
 
+    @Test
+    void replicaFollowsItsMasterWithAnOutdatedLogOfOtherData() throws Exception {
+        master = all.node(WITH_LOG);
+        assertEquals("+OK", ask(master, "SET key first"));
+        replica = all.node(WITH_LOG);
+        assertEquals("+OK", ask(replica, "SET key unrelated"));
+        assertEquals("+OK", ask(replica, "CONFIG SET appendonly no"));
+        assertEquals("+OK", ask(replica, "REPLICAOF 127.0.0.1 " + master));
+        startSentinel();
+        all.awaitKnownSentinel(replica);
+
+        all.restartNode(replica);
+
+        await(replica, "GET key", "$first");
+    }
+
     private void startPair(String ofMaster, String ofReplica) throws Exception {
         master = all.node(ofMaster);
         replica = all.replicaOf(master, ofReplica);

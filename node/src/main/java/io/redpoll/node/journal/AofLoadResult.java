@@ -28,6 +28,12 @@ public record AofLoadResult(
         List<String> warnings,
         Files files) {
 
+    /// The same files as if another server had written them.
+    public AofLoadResult withoutHistory() {
+        return new AofLoadResult(
+                found, end, EpochTable.EMPTY, true, outdated, 0, commands, truncatedBytes, warnings, files);
+    }
+
     /// The state of the files after loading; used only by [AofWriter].
     ///
     /// @param manifest empty if there is no manifest file

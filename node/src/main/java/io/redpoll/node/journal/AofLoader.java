@@ -60,7 +60,7 @@ public final class AofLoader {
                 AofEdits.markAccepted(disk, torn.path());
             }
             if (outdated) {
-                mark.set();
+                mark.set(mark.shardId());
             }
             crc = torn.crc();
             truncatedBytes = torn.bytes();

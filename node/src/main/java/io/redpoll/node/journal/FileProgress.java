@@ -113,7 +113,7 @@ public final class FileProgress {
 
     /// How often the journal was reset. The thread that writes the file may notice a reset late, so its reports are
     /// ignored until they carry the current generation.
-    long generation() {
+    public long generation() {
         return generation;
     }
 

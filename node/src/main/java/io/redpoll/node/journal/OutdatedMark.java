@@ -9,14 +9,15 @@ import java.util.logging.Logger;
 
 /// A file that says that the node has run without its log, so that any number of writes may be missing there.
 ///
-/// It has the name and length of the last increment. So the next record or rewrite ends its effect.
+/// It has the name and length of the last increment. So the next record or rewrite ends its effect. Its second
+/// line is the node's shard at the end of the log, because the node may have joined another one since.
 public record OutdatedMark(JournalConfig config, Disk disk) {
     private static final Logger LOG = Logger.getLogger(OutdatedMark.class.getName());
 
-    /// Like [#set()], but only logs a failure.
-    public void setOrWarn() {
+    /// Like [#set(String)], but only logs a failure.
+    public void setOrWarn(String shardId) {
         try {
-            set();
+            set(shardId);
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
@@ -26,17 +27,23 @@ public record OutdatedMark(JournalConfig config, Disk disk) {
     }
 
     /// Marks the log as it is now, if there is one. No writer may be using it.
-    void set() throws IOException {
+    void set(String shardId) throws IOException {
         var manifest = Manifest.read(disk, config.path(), config.appendFile());
         if (!manifest.increments().isEmpty() && !isSet(manifest)) {
-            disk.replace(path(), endOf(manifest));
+            disk.replace(path(), endOf(manifest) + shardId);
         }
     }
 
     boolean isSet(Manifest manifest) throws IOException {
         return !manifest.increments().isEmpty()
                 && disk.exists(path())
-                && disk.readText(path()).equals(endOf(manifest));
+                && disk.readText(path()).startsWith(endOf(manifest));
+    }
+
+    /// The shard in a mark that is set.
+    public String shardId() throws IOException {
+        var text = disk.readText(path());
+        return text.substring(text.indexOf('\n') + 1);
     }
 
     private String endOf(Manifest manifest) throws IOException {

@@ -21,6 +21,19 @@ import org.jspecify.annotations.Nullable;
 public record SavedPosition(String owner, long offset, EpochTable epochs) {
     public static final String FIELD = "redpoll-position";
 
+    private static final String LOSSY = "/lossy";
+
+    /// This position for a file in a format that may lack a part of the data. It shows the age of the file, but has
+    /// another owner, so that no journal continues from it.
+    public SavedPosition asLossy() {
+        return owner.endsWith(LOSSY) ? this : new SavedPosition(owner + LOSSY, offset, epochs);
+    }
+
+    /// Whether this owner has written the file, lossy or not.
+    public boolean isOf(String nodeAndShard) {
+        return owner.equals(nodeAndShard) || owner.equals(nodeAndShard + LOSSY);
+    }
+
     public String text() {
         var text = new StringBuilder(owner + " " + offset);
         for (var start : epochs.starts()) {

@@ -12,6 +12,9 @@ final class RdbPositions {
 
     private volatile @Nullable SavedPosition loaded;
 
+    /// The generation of the journal after the start. It changes whenever the data is replaced.
+    private volatile long generation = -1;
+
     /// @param owner returns this node's present [SavedPosition#owner()]
     RdbPositions(Journal journal, Supplier<String> owner) {
         this.journal = journal;
@@ -23,18 +26,28 @@ final class RdbPositions {
         loaded = found;
     }
 
-    /// The position in the file that was loaded; null if there is none, or if it is from another node or shard.
+    /// Called when the start has loaded all files, and has set the position of the journal.
+    void noteStarted() {
+        generation = journal.file().generation();
+    }
+
+    /// The position in the file that the start has loaded. It is null if there is none, if it is from another node or
+    /// shard, or if the data was replaced since.
     @Nullable
     SavedPosition own() {
         var found = loaded;
-        return found != null && found.owner().equals(owner.get()) ? found : null;
+        return found != null
+                        && found.isOf(owner.get())
+                        && generation == journal.file().generation()
+                ? found
+                : null;
     }
 
     /// Continues the journal from the loaded position, so that neither this node nor its replicas need a full
-    /// resynchronization.
+    /// resynchronization. Does nothing for a [lossy][SavedPosition#asLossy()] file.
     void continueJournal() {
-        var found = own();
-        if (found != null) {
+        var found = loaded;
+        if (found != null && found.owner().equals(owner.get())) {
             journal.resetTo(found.offset(), found.epochs());
             journal.activate();
         }

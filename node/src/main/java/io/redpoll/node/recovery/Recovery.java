@@ -33,6 +33,7 @@ import java.lang.foreign.Arena;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -57,6 +58,7 @@ public final class Recovery implements AutoCloseable {
     private boolean isLoaded;
 
     private volatile boolean hasStarted;
+    private final Supplier<String> shardId;
     private final Supplier<SnapshotConfig> snapshots;
     private final Disk disk;
     private final DispatchContext dispatch;
@@ -93,6 +95,7 @@ public final class Recovery implements AutoCloseable {
             DispatchContext dispatch,
             Supplier<Keyspace> keyspaces,
             Consumer<IOException> fatal) {
+        this.shardId = shardId;
         this.config = config;
         this.snapshots = snapshots;
         this.disk = disk;
@@ -112,6 +115,7 @@ public final class Recovery implements AutoCloseable {
     public @Nullable AofLoadResult start(Consumer<Keyspace> afterCommand) throws IOException {
         afterReplayedCommand = afterCommand;
         var loaded = loadAtStart(() -> afterCommand.accept(dispatch.keyspace()));
+        positions.noteStarted();
         applySettings();
         hasStarted = true;
         return loaded;
@@ -149,7 +153,7 @@ public final class Recovery implements AutoCloseable {
         TemporaryFile.deleteAbandoned(disk, config.directory());
         var snapshot = snapshots.get();
         if (!config.appendOnly()) {
-            new OutdatedMark(config, disk).setOrWarn();
+            new OutdatedMark(config, disk).setOrWarn(shardId.get());
             if (disk.exists(snapshot.path())) {
                 load(snapshot);
                 positions.continueJournal();
@@ -168,6 +172,10 @@ public final class Recovery implements AutoCloseable {
             upgrade.undo();
             throw e;
         }
+        if (loaded.outdated() && !new OutdatedMark(config, disk).shardId().equals(shardId.get())) {
+            LOG.warning("The append-only file is from before this node has joined its present master");
+            loaded = loaded.withoutHistory();
+        }
         journal.resetTo(loaded.end(), loaded.epochs());
         outdatedLogEnd = loaded.outdated() ? loaded.end() : -1;
         if (loaded.commands() > 0) {
@@ -185,8 +193,8 @@ public final class Recovery implements AutoCloseable {
     /// The current journal position, to be saved in an RDB file. Called while a snapshot begins.
     ///
     /// @return empty if the journal does not record every change, or if a write is missing from the data
-    public String position() {
-        return journal.isActive() && !missing.any() ? positions.current().text() : "";
+    public Optional<SavedPosition> position() {
+        return journal.isActive() && !missing.any() ? Optional.of(positions.current()) : Optional.empty();
     }
 
     private void load(SnapshotConfig snapshot) throws IOException {
@@ -337,7 +345,7 @@ public final class Recovery implements AutoCloseable {
 
     private void switchOff(AofWriter writing) throws IOException {
         writing.switchOff();
-        new OutdatedMark(writing.config(), disk).setOrWarn();
+        new OutdatedMark(writing.config(), disk).setOrWarn(shardId.get());
     }
 
     private AofLoadResult load(Keyspace into, Runnable afterCommand) throws IOException {

@@ -8,6 +8,7 @@ import io.redpoll.node.config.SnapshotConfig;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.rdb.RdbFileWriter;
+import io.redpoll.node.rdb.SavedPosition;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
@@ -28,6 +29,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -78,7 +80,7 @@ public final class Saver implements AutoCloseable {
 
     private final Supplier<SnapshotConfig> config;
     private final Supplier<EvictionPolicy> policy;
-    private final Supplier<String> position;
+    private final Supplier<Optional<SavedPosition>> position;
     private final Supplier<List<byte[]>> libraries;
     private final String redisVersion;
     private final Disk disk;
@@ -114,7 +116,7 @@ public final class Saver implements AutoCloseable {
     public Saver(
             Supplier<SnapshotConfig> config,
             Supplier<EvictionPolicy> policy,
-            Supplier<String> position,
+            Supplier<Optional<SavedPosition>> position,
             Supplier<List<byte[]>> libraries,
             String redisVersion,
             Disk disk,
@@ -346,9 +348,10 @@ public final class Saver implements AutoCloseable {
         try (var rdb = newEncoder(now, version);
                 var file = new RdbFileWriter(disk, temporary, now.path(), now.checksums())) {
             var cut = cuts.cut(rdb, () -> {
-                // A format without the expiry times of fields loses data that replicas have. So the file gets
-                // no position, and replicas cannot continue from it.
-                var saved = version.fieldTimes() == FieldTimes.NONE ? "" : position.get();
+                var saved = position.get()
+                        .map(exact -> version.fieldTimes() == FieldTimes.NONE ? exact.asLossy() : exact)
+                        .map(SavedPosition::text)
+                        .orElse("");
                 rdb.begin(redisVersion, clock.nowMs(), null, saved, libraries.get());
                 atCut[0] = new Saved(keyspace.changes(), keyspace.flushes());
             });

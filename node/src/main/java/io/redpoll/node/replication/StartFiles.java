@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
 /// @param areComplete whether they have all writes that this node had on disk, so that it has caught up
 /// @param end how far files reach that are not complete; null if that is unknown
 /// @param journalEnd the end of the journal after the load
+/// @param generation the generation of the journal at that time, which changes whenever the data is replaced
 /// @param shardId the node's shard at that time
-record StartFiles(boolean areComplete, @Nullable Position end, Position journalEnd, String shardId) {
-    static final StartFiles NONE = new StartFiles(false, null, Position.getDefaultInstance(), "");
+record StartFiles(boolean areComplete, @Nullable Position end, Position journalEnd, long generation, String shardId) {
+    static final StartFiles NONE = new StartFiles(false, null, Position.getDefaultInstance(), 0, "");
 
     /// @param loaded null without an append-only file
     static StartFiles of(@Nullable AofLoadResult loaded, LocalData data, NodeIdentity identity, StrictConfig strict) {
@@ -31,7 +32,9 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
         } else {
             end = isSound && isOutdated ? data.position() : null;
         }
-        return new StartFiles(isSound && !isOutdated && !strict.isInMemory(), end, data.position(), identity.shardId());
+        boolean areComplete = isSound && !isOutdated && !strict.isInMemory();
+        return new StartFiles(
+                areComplete, end, data.position(), data.journal().file().generation(), identity.shardId());
     }
 
     private static @Nullable Position endOfRdbFile(LocalData data, NodeIdentity identity) {
@@ -58,6 +61,7 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
     /// [#end()], as long as the node has the data of these files and is in the same shard.
     Optional<Position> endIfUnchanged(LocalData data, NodeIdentity identity) {
         boolean isUnchanged = data.position().equals(journalEnd)
+                && data.journal().file().generation() == generation
                 && identity.shardId().equals(shardId)
                 && !data.recovery().missingWrites().any();
         return isUnchanged ? Optional.ofNullable(end) : Optional.empty();

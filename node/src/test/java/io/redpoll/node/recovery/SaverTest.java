@@ -24,6 +24,7 @@ import io.redpoll.node.store.Keyspace;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Await;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -42,7 +43,7 @@ class SaverTest {
     private final Saver saver = new Saver(
             () -> SnapshotConfig.of(directives),
             () -> EvictionPolicy.NOEVICTION,
-            () -> "",
+            Optional::empty,
             List::of,
             "7.2.4",
             disk,
