@@ -6,6 +6,7 @@ import static io.redpoll.sentinel.Deployment.monitoring;
 import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
@@ -137,6 +138,39 @@ class StartFromOldFilesTest {
         all.restartNode(replica);
 
         await(replica, "GET key", "$first");
+    }
+
+    @Test
+    void formerMasterWaitsForItsSuccessorAfterBothWereDown() throws Exception {
+        startPair(WITH_LOG, WITH_LOG);
+        failOverAndStopBoth();
+
+        all.startNode(master);
+        Await.until("the sentinel waits", () -> all.countInLog("waits for its master") > 0);
+        all.startNode(replica);
+
+        await(master, "GET key", "$second");
+    }
+
+    @Test
+    void emptyFormerMasterDoesNotReplaceItsSuccessor() throws Exception {
+        startPair("", WITH_LOG);
+        failOverAndStopBoth();
+
+        long aborts = all.countInLog("-failover-abort-no-good-slave");
+        all.startNode(master);
+        Await.until("a failover is given up", () -> all.countInLog("-failover-abort-no-good-slave") > aborts);
+        all.startNode(replica);
+
+        await(master, "GET key", "$second");
+    }
+
+    private void failOverAndStopBoth() throws Exception {
+        assertEquals("+OK", ask(startSentinel(), "SENTINEL SET mymaster down-after-milliseconds 500"));
+        all.stopNode(master);
+        await(replica, "SET key second", "+OK");
+        all.stopNode(replica);
+        all.awaitEach("SENTINEL MASTER mymaster", "o_down");
     }
 
     private void startPair(String ofMaster, String ofReplica) throws Exception {

@@ -483,6 +483,7 @@ public final class Follower {
         leaderShardId = welcome.getShardId();
         if (welcome.getFull()) {
             rollBack(welcome);
+            caughtUp = caughtUp && check.commonOffset(history) > 0;
             link = Link.SYNC;
             syncBytes = 0;
             resynchronization = node.resynchronize(welcome, history);

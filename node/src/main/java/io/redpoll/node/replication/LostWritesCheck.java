@@ -23,6 +23,7 @@ final class LostWritesCheck {
     private volatile @Nullable Position start;
 
     private volatile long pauseNumber;
+    private volatile boolean wasEmpty;
 
     LostWritesCheck(LocalData data, NodeIdentity identity, LeaderlessPause pause) {
         this.data = data;
@@ -33,12 +34,18 @@ final class LostWritesCheck {
     /// Called when the master has begun its epoch, before clients can write.
     void begin() {
         pauseNumber = pause.pauseWrites(WAIT_MS, false);
+        wasEmpty = data.keys() == 0;
         start = data.position();
     }
 
     /// Whether the master has taken no write since its restart.
     boolean isOpen() {
         return data.position().equals(start);
+    }
+
+    /// Whether the master has restarted without keys, and has taken no write since. It must not replace a successor.
+    boolean isStillEmpty() {
+        return wasEmpty && isOpen();
     }
 
     /// Compares the journal of a replica with the master's. If it has just the loaded writes, the pause ends.

@@ -34,6 +34,7 @@ final class RoleEffects implements ShardRole.Node {
     private final ShardRole role;
     private final ShardAssignment assignment;
     private final StandaloneRole standalone;
+    private final LostWritesCheck lostWrites;
 
     /// The master that this node followed last, even if an election has ended the link; null if it has led since.
     private @Nullable Leader lastMaster;
@@ -53,6 +54,7 @@ final class RoleEffects implements ShardRole.Node {
             MasterLinks master,
             ServingChecks checks,
             StandaloneRole standalone,
+            LostWritesCheck lostWrites,
             Runnable disconnectClients,
             Function<ShardRole.Node, ShardRole> newRole) {
         this.data = data;
@@ -65,6 +67,7 @@ final class RoleEffects implements ShardRole.Node {
         this.master = master;
         this.checks = checks;
         this.standalone = standalone;
+        this.lostWrites = lostWrites;
         this.disconnectClients = disconnectClients;
         this.role = newRole.apply(this);
         this.assignment = new ShardAssignment(role, this);
@@ -93,7 +96,7 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public boolean isCaughtUp() {
-        return master.isCaughtUp() && !data.state().is(ServingState.ENDING);
+        return master.isCaughtUp() && !lostWrites.isStillEmpty() && !data.state().is(ServingState.ENDING);
     }
 
     @Override

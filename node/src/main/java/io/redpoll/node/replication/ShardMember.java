@@ -180,6 +180,7 @@ public final class ShardMember implements AutoCloseable {
                 master,
                 checks,
                 standalone,
+                lostWrites,
                 this::disconnectSentinelClients,
                 node -> new ShardRole(node, identity, here, journal, state, agreement, lease, random));
         role = effects.role();

@@ -136,8 +136,15 @@ public enum Diagnosis {
         if (candidates.isEmpty() && !complete.isEmpty()) {
             return STALE_REPLICAS;
         }
-        boolean mayLackWrites = !candidates.isEmpty() && candidates.stream().allMatch(StatusReply::getMissedLeader);
+        boolean mayLackWrites =
+                !candidates.isEmpty() && candidates.stream().allMatch(status -> hasMissedMaster(status, shard));
         return mayLackWrites ? AWAIT_MASTER : FAIL_OVER;
+    }
+
+    /// A former master continues its own epoch after a restart. It and its replicas do not know what they missed.
+    private static boolean hasMissedMaster(StatusReply node, Shard shard) {
+        boolean seemsCurrent = node.getRole() == Role.LEADER || node.getLinkUp();
+        return node.getMissedLeader() || (seemsCurrent && dataEpoch(node) < shard.epoch());
     }
 
     /// Whether a replica lost its link too long before the master's last reply. In strict mode, the election itself
