@@ -100,8 +100,8 @@ final class KeyByKeyMover {
         return keys;
     }
 
-    /// Uses REPLACE, because an interrupted attempt may have copied the key. Clients cannot have changed that copy,
-    /// because the key is still on the source.
+    /// Uses REPLACE, because an interrupted attempt may have copied the key. While the key is still on the source,
+    /// only a script that does not declare it can change that copy.
     private List<byte[]> migrate(NodeAddress target, List<byte[]> keys) {
         var words = new ArrayList<String>(List.of("MIGRATE", target.host(), Integer.toString(target.port()), "", "0"));
         words.addAll(List.of(Integer.toString(TIMEOUT_MS), "REPLACE"));
