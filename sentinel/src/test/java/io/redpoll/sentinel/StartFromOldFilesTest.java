@@ -125,6 +125,19 @@ class StartFromOldFilesTest {
     }
 
     @Test
+    void logFromAnRdbFileIsNotRewrittenWhileTheMasterIsDown() throws Exception {
+        startPair("", "");
+        assertEquals("+OK", ask(replica, "SAVE"));
+        all.stopNode(master);
+        all.stopNode(replica);
+        all.startNode(replica, "--appendonly", "yes");
+
+        ask(replica, "BGREWRITEAOF");
+
+        await(replica, "INFO persistence", "aof_last_bgrewrite_status:err");
+    }
+
+    @Test
     void replicaFollowsItsMasterWithAnOutdatedLogOfOtherData() throws Exception {
         master = all.node(WITH_LOG);
         assertEquals("+OK", ask(master, "SET key first"));
@@ -177,6 +190,7 @@ class StartFromOldFilesTest {
         master = all.node(ofMaster);
         replica = all.replicaOf(master, ofReplica);
         assertEquals("+OK", ask(master, "SET key first"));
+        await(replica, "INFO replication", "master_link_status:up");
         await(replica, "GET key", "$first");
         if (ofReplica.contains(WITH_LOG)) {
             all.awaitFirstRewrite(replica);

@@ -314,13 +314,14 @@ public final class Recovery implements AutoCloseable {
     /// `appendonly`.
     ///
     /// @throws IOException on a replica whose data lacks a write, because only the current file still has that
-    ///     write; also on a node that has neither a master nor an epoch since it has started from an old log
+    ///     write; also on a node that has started from old files, whose age a rewrite would hide
     synchronized AofWriter writerForRewrite() throws IOException {
         if (missing.any()) {
             throw new IOException("a write of the master could not be applied here, and only the present file has it");
         }
-        boolean isOld = journal.end() == outdatedLogEnd || positions.isUnchangedBase();
-        if (isOld && dispatch.state().master().isEmpty()) {
+        boolean waitsWithOutdatedLog =
+                journal.end() == outdatedLogEnd && dispatch.state().master().isEmpty();
+        if (waitsWithOutdatedLog || positions.isUnchangedBase()) {
             throw new IOException(
                     "this node waits for an election, and only the present files show the age of its data");
         }
