@@ -153,7 +153,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
             return;
         }
         var diagnosis = Diagnosis.of(shard, this::verdict);
-        if (diagnosis != Diagnosis.AWAIT_MASTER) {
+        if (diagnosis.afterWait() == diagnosis) {
             awaitingSinceNs = null;
         } else if (awaitingSinceNs == null) {
             awaitingSinceNs = world.nowNs();

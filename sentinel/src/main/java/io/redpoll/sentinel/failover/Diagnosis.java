@@ -8,6 +8,7 @@ import io.redpoll.sentinel.health.Observation;
 import io.redpoll.sentinel.health.Verdict;
 import io.redpoll.sentinel.state.Shard;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -32,6 +33,8 @@ public enum Diagnosis {
     /// The master is objectively down, and every node that could replace it was started after the master had failed:
     /// the master may have acknowledged writes that no other node has.
     AWAIT_MASTER,
+    /// The master is back without its data, and a replica is down that may have more writes than those that answer.
+    AWAIT_REPLICA,
     /// The master is objectively down, and only replicas with `replica-priority 0` answer.
     NO_CANDIDATE,
     /// The master is objectively down, and the replicas that could replace it had lost their link long before it
@@ -110,7 +113,27 @@ public enum Diagnosis {
         boolean allHeard = shard.replicas().stream()
                 .map(verdicts)
                 .allMatch(verdict -> verdict.observation() != null || verdict.down());
-        return allHeard ? ELECT : UNCLEAR;
+        if (!allHeard) {
+            return UNCLEAR;
+        }
+        var replicas = shard.replicas().stream().map(verdicts).toList();
+        var complete = replicas.stream()
+                .map(Verdict::observation)
+                .filter(Objects::nonNull)
+                .map(Observation::status)
+                .filter(StatusReply::getCaughtUp)
+                .toList();
+        boolean mayLackWrites = !observation.status().getCaughtUp() && haveAllMissedMaster(complete, shard);
+        return mayLackWrites && replicas.stream().anyMatch(Verdict::down) ? AWAIT_REPLICA : ELECT;
+    }
+
+    /// What to do if an awaited node has not returned in time. It is this diagnosis if that awaits no node.
+    public Diagnosis afterWait() {
+        return switch (this) {
+            case AWAIT_MASTER -> FAIL_OVER;
+            case AWAIT_REPLICA -> ELECT;
+            default -> this;
+        };
     }
 
     private static Diagnosis replacementOf(Shard shard, Function<NodeEntry, Verdict> verdicts, long silenceMs) {
@@ -136,9 +159,11 @@ public enum Diagnosis {
         if (candidates.isEmpty() && !complete.isEmpty()) {
             return STALE_REPLICAS;
         }
-        boolean mayLackWrites =
-                !candidates.isEmpty() && candidates.stream().allMatch(status -> hasMissedMaster(status, shard));
-        return mayLackWrites ? AWAIT_MASTER : FAIL_OVER;
+        return haveAllMissedMaster(candidates, shard) ? AWAIT_MASTER : FAIL_OVER;
+    }
+
+    private static boolean haveAllMissedMaster(List<StatusReply> nodes, Shard shard) {
+        return !nodes.isEmpty() && nodes.stream().allMatch(node -> hasMissedMaster(node, shard));
     }
 
     /// A former master continues its own epoch after a restart. It and its replicas do not know what they missed.

@@ -28,7 +28,7 @@ final class ShardSupervisor {
     private static final long RETRY_NS_MIN = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RETRY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
-    /// After a failure of a whole shard, how long its replicas wait for the master to return.
+    /// After a failure of a whole shard, how long it waits for the nodes that may have the last writes.
     private static final long RETURN_NS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     private final String name;
@@ -50,7 +50,7 @@ final class ShardSupervisor {
     private volatile long retryNs = RETRY_NS_MIN;
     private volatile String lastWarning = "";
 
-    /// When the supervisor began to wait for the master's return; null if it is not waiting.
+    /// When the supervisor began to wait for a node's return; null if it is not waiting.
     private volatile @Nullable Long awaitingSinceNs;
 
     /// @param changedAtNs when the group last changed its state, possibly for an action of the former leader
@@ -104,7 +104,7 @@ final class ShardSupervisor {
                 }
                 return true;
             }
-            case UNCLEAR, AWAIT_MASTER -> {}
+            case UNCLEAR, AWAIT_MASTER, AWAIT_REPLICA -> {}
             case NO_CANDIDATE ->
                 warn("its master is down, and the replicas that answer have replica-priority 0;"
                         + " cluster-cli failover --force NODE makes one lead");
@@ -127,18 +127,21 @@ final class ShardSupervisor {
         if (diagnosis == Diagnosis.WELL) {
             awaitingSinceNs = null;
         }
-        if (diagnosis != Diagnosis.AWAIT_MASTER) {
+        if (diagnosis.afterWait() == diagnosis) {
             return diagnosis;
         }
         var sinceNs = awaitingSinceNs;
         if (sinceNs == null) {
             awaitingSinceNs = clock.nowNs();
-            events.note(name + " waits for its master " + shard.master().getHost() + ":"
-                    + shard.master().getPort() + ", for " + TimeUnit.NANOSECONDS.toSeconds(RETURN_NS_MAX)
-                    + " s at most: the other nodes were down at the same time, and may lack its last writes");
+            var awaited = diagnosis == Diagnosis.AWAIT_MASTER
+                    ? "master " + shard.master().getHost() + ":"
+                            + shard.master().getPort()
+                    : "replicas that are down";
+            events.note(name + " waits for its " + awaited + ", for " + TimeUnit.NANOSECONDS.toSeconds(RETURN_NS_MAX)
+                    + " s at most: the other nodes were down at the same time, and may lack the last writes");
             return diagnosis;
         }
-        return clock.nowNs() - sinceNs < RETURN_NS_MAX ? diagnosis : Diagnosis.FAIL_OVER;
+        return clock.nowNs() - sinceNs < RETURN_NS_MAX ? diagnosis : diagnosis.afterWait();
     }
 
     /// The time since a node's last reply. It is endless if this sentinel has never heard the node, which may have
@@ -198,7 +201,7 @@ final class ShardSupervisor {
                     }
                     recordShardId(shard.get());
                 }
-                case UNCLEAR, AWAIT_MASTER, NO_CANDIDATE, STALE_REPLICAS -> {}
+                case UNCLEAR, AWAIT_MASTER, AWAIT_REPLICA, NO_CANDIDATE, STALE_REPLICAS -> {}
             }
         } catch (IOException failed) {
             postpone(String.valueOf(failed.getMessage()));

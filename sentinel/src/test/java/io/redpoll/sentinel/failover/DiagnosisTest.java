@@ -12,7 +12,6 @@ import io.redpoll.sentinel.health.Verdict;
 import io.redpoll.sentinel.state.Directives;
 import io.redpoll.sentinel.state.Shard;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class DiagnosisTest {
@@ -36,6 +35,13 @@ class DiagnosisTest {
     void masterIsAwaitedIfItsReplicaWasDownWithIt() {
         assertEquals(Diagnosis.AWAIT_MASTER, diagnose(5, OBJECTIVELY_DOWN, restarted(true)));
         assertEquals(Diagnosis.FAIL_OVER, diagnose(5, OBJECTIVELY_DOWN, restarted(false)), "the operator is told");
+    }
+
+    @Test
+    void replicaIsAwaitedIfTheMasterIsBackWithoutItsData() {
+        assertEquals(Diagnosis.AWAIT_REPLICA, diagnose(false, 5, restarted(false), restarted(true), DOWN));
+        assertEquals(Diagnosis.ELECT, diagnose(false, 5, restarted(true), restarted(true), DOWN));
+        assertEquals(Diagnosis.ELECT, diagnose(false, 5, restarted(false), follows(5), DOWN));
     }
 
     @Test
@@ -96,19 +102,18 @@ class DiagnosisTest {
         return diagnose(false, epoch, master, replica);
     }
 
-    private static Diagnosis diagnose(boolean isPlain, long epoch, Verdict master, Verdict replica) {
-        var nodes = List.of(
-                NodeEntry.newBuilder().setId("m").build(),
-                NodeEntry.newBuilder().setId("r").build());
+    /// @param verdicts that of the master first
+    private static Diagnosis diagnose(boolean isPlain, long epoch, Verdict... verdicts) {
+        var ids = List.of("m", "r", "s").subList(0, verdicts.length);
+        var nodes =
+                ids.stream().map(id -> NodeEntry.newBuilder().setId(id).build()).toList();
         var entry = ShardEntry.newBuilder()
                 .setEpoch(epoch)
                 .setMaster("m")
-                .addReplicas("r")
+                .addAllReplicas(ids.subList(1, ids.size()))
                 .build();
         var shard = new Shard(isPlain, entry, nodes, new Directives(2, 1_000, 60_000, 1, "", "", true));
-        var verdicts = Map.of("m", master, "r", replica);
-        return Diagnosis.of(
-                shard, node -> verdicts.getOrDefault(node.getId(), Verdict.UNKNOWN), SILENCE_MS, Authority.FULL);
+        return Diagnosis.of(shard, node -> verdicts[ids.indexOf(node.getId())], SILENCE_MS, Authority.FULL);
     }
 
     private static Verdict leads(long epoch) {
