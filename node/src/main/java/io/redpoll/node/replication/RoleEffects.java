@@ -96,7 +96,9 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public boolean isCaughtUp() {
-        return master.isCaughtUp() && !lostWrites.isStillEmpty() && !data.state().is(ServingState.ENDING);
+        return master.isCaughtUp()
+                && !lostWrites.isStillEmpty()
+                && !data.state().is(ServingState.ENDING);
     }
 
     @Override

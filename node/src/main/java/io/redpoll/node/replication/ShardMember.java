@@ -9,6 +9,7 @@ import io.redpoll.node.command.Sessions;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
+import io.redpoll.node.consensus.EpochTables;
 import io.redpoll.node.consensus.Follower;
 import io.redpoll.node.consensus.JournalGate;
 import io.redpoll.node.consensus.Leader;
@@ -37,6 +38,7 @@ import io.redpoll.proto.rpc.LeaseTerms;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PauseReply;
 import io.redpoll.proto.rpc.PauseRequest;
+import io.redpoll.proto.rpc.Position;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.Publication;
@@ -286,7 +288,11 @@ public final class ShardMember implements AutoCloseable {
 
     synchronized PromiseReply promise(PromiseRequest request) throws IOException {
         var reply = role.promise(request).toBuilder();
-        if (master.current() == null) {
+        if (!EpochTables.otherShard(data.journal().epochs(), identity.shardId()).isEmpty()) {
+            reply.setFilePosition(Position.getDefaultInstance()).clearKeys(); // the data is that of a former shard
+        } else if (data.state().is(ServingState.ENDING) && master.isCaughtUp()) {
+            reply.setFilePosition(reply.getPosition()); // no node with fewer writes may win
+        } else if (master.current() == null) {
             startFiles.endIfUnchanged(data, identity).ifPresent(reply::setFilePosition);
         }
         return reply.setReplicaPriority(priority())

@@ -23,16 +23,15 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
         boolean isSound = loaded != null
                 && !data.recovery().missingWrites().hasSkippedInLoad()
                 && EpochTables.isComplete(loaded, identity.shardId());
-        boolean isOutdated = loaded != null && loaded.outdated();
+        boolean areComplete = loaded != null && isSound && !loaded.outdated() && !strict.isInMemory();
         Position end;
         if (loaded == null || (loaded.edited() && loaded.lastEpoch() == 0)) {
             end = endOfRdbFile(data, identity);
         } else if (loaded.edited()) {
             end = endOfEditedLog(loaded, identity, strict);
         } else {
-            end = isSound && isOutdated ? data.position() : null;
+            end = isSound && !areComplete ? data.position() : null;
         }
-        boolean areComplete = isSound && !isOutdated && !strict.isInMemory();
         return new StartFiles(
                 areComplete, end, data.position(), data.journal().file().generation(), identity.shardId());
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.node.cluster.ServingState;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
@@ -112,6 +113,34 @@ class RestartFromOldFilesTest {
         restarted.member.identity().join("c".repeat(40));
 
         assertFalse(restarted.promise(3, "S").hasFilePosition());
+    }
+
+    @Test
+    void nodeReportsItsWritesDuringItsFinalSnapshot() {
+        var a = nodes.start("a", portA);
+        a.call("SET k 1");
+        a.member.data().state().restrict(ServingState.ENDING);
+
+        var promise = a.promise(2, "S");
+
+        assertFalse(promise.getCaughtUp());
+        assertEquals(promise.getPosition(), promise.getFilePosition());
+    }
+
+    @Test
+    void logOfAFormerShardCountsAsEmpty() throws IOException {
+        var a = nodes.start("a", portA, AOF);
+        var coordinator = "S/" + a.member.identity().shardId();
+        assertTrue(a.promise(2, coordinator).getGranted());
+        assertTrue(a.lead(2, coordinator).getLeading());
+        a.call("SET k 1");
+        a.member.identity().join("c".repeat(40));
+
+        var promise = a.promise(3, "S");
+
+        assertEquals(0, promise.getKeys());
+        assertTrue(promise.hasFilePosition());
+        assertEquals(0, promise.getFilePosition().getEpoch());
     }
 
     @Test

@@ -18,11 +18,11 @@ import java.util.function.Predicate;
 /// leads only if the master is back without its data, and no other node has all of it.
 ///
 /// A node that has not caught up cannot lead, because it may be empty or have only a part of a snapshot. There are
-/// three exceptions. A node that has started from an old or edited file leads if that has more than all nodes that
-/// have caught up. In the first election of a new shard no node has data, and the master in the map is chosen. And if
-/// all nodes of the shard have promised but none has caught up, there is no better node to wait for: all were
-/// restarted without a journal on disk, or a file was edited. Then the node with the most data is chosen. An empty
-/// one is chosen only if all are empty, or if its file is known to be newer.
+/// three exceptions. A node that has started from an old or edited file, or is shutting down, is chosen if it has more
+/// than all nodes that have caught up. In the first election of a new shard no node has data, and the master in the
+/// map is chosen. And if all nodes of the shard have promised but none has caught up, there is no better node to wait
+/// for: all were restarted without a journal on disk, or a file was edited. Then the node with the most data is
+/// chosen. An empty one is chosen only if all are empty, or if its file is known to be newer.
 public final class MasterSelection {
     static final Comparator<Position> BY_POSITION =
             Comparator.comparingLong(Position::getEpoch).thenComparingLong(Position::getOffset);
