@@ -79,6 +79,13 @@ final class Deployment implements AutoCloseable {
         startNode(port);
     }
 
+    /// Deletes the files of a stopped node, as the restart of a container without a volume does.
+    void deleteFiles(int node) throws IOException {
+        var own = directoryOf(node);
+        Files.move(own, Files.createTempDirectory(directory, "deleted").resolve("files"));
+        Files.createDirectory(own);
+    }
+
     int replicaOf(int master, String options) throws Exception {
         return node(" --replicaof 127.0.0.1 " + master + options);
     }

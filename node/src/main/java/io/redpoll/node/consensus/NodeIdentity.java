@@ -15,6 +15,7 @@ public final class NodeIdentity {
 
     private final Path directory;
     private final Disk disk;
+    private final boolean isNew;
     private volatile NodeState state;
     private volatile String replacedShardId = "";
 
@@ -25,6 +26,7 @@ public final class NodeIdentity {
         this.directory = directory;
         this.disk = disk;
         this.state = state;
+        this.isNew = state.shardId().isEmpty();
     }
 
     /// Reads the identity from the directory, or creates a new one if there is none.
@@ -34,6 +36,11 @@ public final class NodeIdentity {
 
     public String nodeId() {
         return state.nodeId();
+    }
+
+    /// Whether the node had never been in a shard when this process started.
+    public boolean isNew() {
+        return isNew;
     }
 
     /// The id of this node's shard; empty if the node belongs to no shard.

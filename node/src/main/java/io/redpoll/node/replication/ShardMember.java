@@ -349,7 +349,16 @@ public final class ShardMember implements AutoCloseable {
     }
 
     synchronized FollowReply follow(FollowRequest request) throws IOException {
-        return role.follow(request);
+        if (!request.getForNewNode()) {
+            return role.follow(request);
+        }
+        if (!identity.isNew() || data.state().isClusterEnabled()) {
+            return FollowReply.newBuilder()
+                    .setReason("it is not a new node, and may belong to another master. If not, send it REPLICAOF")
+                    .build();
+        }
+        effects.follow(Leader.at(request.getLeaderHost(), request.getLeaderPort()));
+        return FollowReply.newBuilder().setFollowing(true).build();
     }
 
     synchronized AgreeReply agree(AgreeRequest request) {

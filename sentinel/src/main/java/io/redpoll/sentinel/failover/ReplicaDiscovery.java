@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Finds the id and the replicas of a monitored master, for which `sentinel monitor` has only an address: the replicas
@@ -33,6 +34,8 @@ import java.util.stream.Stream;
 ///
 /// If `sentinel monitor` names a replica, that replica's master is monitored instead. This happens if the sentinels
 /// have lost their state and there was a failover after their configuration was written.
+///
+/// A container without a volume has a new id after each restart. Such a node is found at the address of the old one.
 final class ReplicaDiscovery {
     private static final int ANSWER_MS_MAX = 1_000;
     private static final int REPLICAS_MAX = 256;
@@ -45,16 +48,24 @@ final class ReplicaDiscovery {
     private final RpcChannels channels;
     private final Health health;
     private final Events events;
+    private final Function<Shard, Authority> authority;
     private final MonotonicClock clock;
 
     /// The hash codes of the warnings that were logged.
     private final Set<Integer> warnings = ConcurrentHashMap.newKeySet();
 
-    ReplicaDiscovery(ControlGroup group, RpcChannels channels, Health health, Events events, MonotonicClock clock) {
+    ReplicaDiscovery(
+            ControlGroup group,
+            RpcChannels channels,
+            Health health,
+            Events events,
+            Function<Shard, Authority> authority,
+            MonotonicClock clock) {
         this.group = group;
         this.channels = channels;
         this.health = health;
         this.events = events;
+        this.authority = authority;
         this.clock = clock;
     }
 
@@ -90,6 +101,11 @@ final class ReplicaDiscovery {
                             && !health.of(node, shard).down());
             if (!known && !isSlow.getAsBoolean()) {
                 meetReplica(shard, address);
+            }
+        }
+        for (var node : shard.nodes()) {
+            if (health.isReplaced(node) && authority.apply(shard) != Authority.NONE && !isSlow.getAsBoolean()) {
+                meetReplacement(shard, node);
             }
         }
         return isSlow.getAsBoolean();
@@ -302,6 +318,58 @@ final class ReplicaDiscovery {
                     + ": its id " + replica.getId()
                     + " is that of a master, or of another master's replica. If that master is gone, use"
                     + " SENTINEL REMOVE; if the replica has moved, SENTINEL RESET");
+        }
+    }
+
+    /// Handles the node that answers at the address of an old one. Its configuration may have made it a second master.
+    /// It follows the shard's master, or takes part in the election if no node with the shard's data is left.
+    private void meetReplacement(Shard shard, NodeEntry old) throws IOException {
+        var status = status(shard, old).orElse(null);
+        if (status == null || status.getClusterEnabled()) {
+            return;
+        }
+        var node = old.toBuilder().setId(status.getNodeId()).build();
+        boolean isOldMaster = old.equals(shard.master());
+        if (group.state().shardOf(node.getId()).isPresent()) {
+            if (!isOldMaster && shard.nodes().contains(node)) {
+                learn(shard, node); // removes the old one
+            }
+        } else if (isOldMaster) {
+            if (shard.strictReplicas() == 0 && shard.replicas().stream().allMatch(each -> hasNoData(shard, each))) {
+                learn(shard, node);
+            }
+        } else if (!ReplicaReconfiguration.follows(status, shard) && hasMaster(shard)) {
+            makeReplica(shard, node);
+        }
+    }
+
+    /// Whether a replica is known to lack the shard's data. One that does not answer may return with it.
+    private boolean hasNoData(Shard shard, NodeEntry replica) {
+        return status(shard, replica)
+                .filter(status ->
+                        shard.isUnrelated(status.getShardId()) || (status.getKeys() == 0 && !status.getCaughtUp()))
+                .isPresent();
+    }
+
+    private boolean hasMaster(Shard shard) {
+        var master = health.of(shard.master(), shard);
+        return Diagnosis.hasMaster(shard, master, master.observation());
+    }
+
+    private void makeReplica(Shard shard, NodeEntry node) {
+        var request = ReplicaReconfiguration.request(shard).toBuilder()
+                .setForNewNode(true)
+                .build();
+        try {
+            var reply = channels.node(shard, node, ANSWER_MS_MAX).follow(request);
+            if (reply.getFollowing()) {
+                events.tell("+convert-to-slave", shard, node);
+            } else if (isNewWarning(shard.name() + node.getId())) {
+                events.warn(shard.name() + ": " + node.getHost() + ":" + node.getPort()
+                        + " does not follow the master: " + reply.getReason());
+            }
+        } catch (StatusRuntimeException unanswered) {
+            // The next run tries again.
         }
     }
 

@@ -88,7 +88,7 @@ public final class ShardSupervisors {
         this.elections = new Elections(group, channels, health, leases, events, clock, ownId);
         this.earlyElection = new EarlyRaftElection(group, health, events, clock);
         this.agreements = new VoterAgreements(group, channels, health, events, clock);
-        this.discovery = new ReplicaDiscovery(group, channels, health, events, clock);
+        this.discovery = new ReplicaDiscovery(group, channels, health, events, authority, clock);
         group.listen((before, after, entry) -> {
             changedAtNs = clock.nowNs();
             counts.keepShardsOf(after);

@@ -321,6 +321,12 @@ public final class Health implements AutoCloseable {
                 : new Verdict(watched.freshObservation(), watched.down, watched.objectivelyDown);
     }
 
+    /// Whether the node is down, and another one has answered at its address.
+    public boolean isReplaced(NodeEntry node) {
+        var watched = nodes.get(key(node));
+        return watched != null && watched.down && watched.isReplaced;
+    }
+
     /// Whether the node's process has ended, and no other one has answered since.
     public boolean hasCrashed(NodeEntry node) {
         var watched = nodes.get(key(node));

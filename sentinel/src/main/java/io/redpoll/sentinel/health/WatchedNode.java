@@ -38,6 +38,9 @@ final class WatchedNode implements AutoCloseable {
     volatile boolean objectivelyDown;
     volatile long downSinceNs;
 
+    /// Whether the last reply came from another node that now has this address.
+    volatile boolean isReplaced;
+
     /// The last refusal to change the role that was logged.
     String loggedRefusal = "";
 
@@ -89,7 +92,8 @@ final class WatchedNode implements AutoCloseable {
 
     /// Processes a reply. Returns false if it comes from another node that now has this address.
     private boolean heard(StatusReply reply) {
-        if (!node.getId().isEmpty() && !node.getId().equals(reply.getNodeId())) {
+        isReplaced = !node.getId().isEmpty() && !node.getId().equals(reply.getNodeId());
+        if (isReplaced) {
             return false;
         }
         var before = observation;
