@@ -68,7 +68,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final ReceivedLibraries libraries = new ReceivedLibraries();
     private Slice[] arguments = new Slice[0];
     private @Nullable ReplayedScript script;
-    private boolean isInBatch;
+    private boolean defersBroadcasts;
 
     /// Set while a slow record holds locks.
     private LongCommands.@Nullable Running slow;
@@ -134,16 +134,19 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         keyspace.afterReplicatedWrite();
     }
 
-    /// Lets the next records share their invalidations for clients in broadcast mode, as the commands of a client's
-    /// batch do. The caller must call [#endBatch()] after the last one.
-    public void beginBatch() {
-        isInBatch = true;
+    /// Lets records share their invalidations for clients in broadcast mode, as the commands of a client's
+    /// batch do. The caller must call [#broadcast()] soon after each one.
+    public void deferBroadcasts() {
+        defersBroadcasts = true;
     }
 
     /// Sends the invalidations that wait.
-    public void endBatch() {
-        isInBatch = false;
+    public void broadcast() {
         notifier.invalidator().endBatch();
+    }
+
+    public boolean hasBroadcasts() {
+        return notifier.invalidator().hasBroadcasts();
     }
 
     /// @param next the address after the commands that are parsed already
@@ -175,8 +178,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void release() {
         held.release();
-        if (!isInBatch) {
-            endBatch();
+        if (!defersBroadcasts) {
+            broadcast();
         }
         var ended = slow;
         if (ended != null) {

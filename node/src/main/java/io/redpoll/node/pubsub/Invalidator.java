@@ -116,6 +116,11 @@ public final class Invalidator {
         served = null;
     }
 
+    /// Whether [#endBatch()] has something to send.
+    public boolean hasBroadcasts() {
+        return changedBytes > 0;
+    }
+
     /// Called after each batch of commands, and after each step of a background task that changes keys.
     public void endBatch() {
         if (changedBytes > NAMES_BYTES_MAX) {

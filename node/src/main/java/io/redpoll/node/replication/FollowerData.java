@@ -27,6 +27,11 @@ final class FollowerData implements Follower.Node, AutoCloseable {
     private final MemoryThrottle throttle;
     private final RecordCheck records;
     private @Nullable Applier applier;
+
+    /// When the last broadcast has ended, and how long it has taken.
+    private long broadcastEndNs;
+
+    private long broadcastNs;
     private volatile boolean isCancelled;
 
     /// @param onPublished receives the messages that are published on the leader
@@ -155,8 +160,8 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         try {
             if (applier == null) {
                 applier = data.applier(data.keyspace());
+                applier.deferBroadcasts();
             }
-            applier.beginBatch();
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
                 if ((Frame.flags(frame) & (Frame.EPOCH | Frame.NOOP)) == 0) {
                     applier.apply(Frame.db(frame), Frame.payload(frame), Frame.length(frame));
@@ -166,11 +171,25 @@ final class FollowerData implements Follower.Node, AutoCloseable {
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
             data.recovery().missingWrites().applyFailed();
             throw new IllegalStateException(e);
-        } finally {
-            if (applier != null) {
-                applier.endBatch();
-            }
         }
+    }
+
+    /// Sends the broadcasts of the applied writes to tracking clients, unless that would take more than half of this
+    /// thread's time.
+    ///
+    /// @return false if they wait for a later call
+    boolean tryBroadcast() {
+        if (applier == null || !applier.hasBroadcasts()) {
+            return true;
+        }
+        long beganNs = data.time().nowNs();
+        if (broadcastNs > 0 && beganNs - broadcastEndNs < broadcastNs) {
+            return false;
+        }
+        applier.broadcast();
+        broadcastEndNs = data.time().nowNs();
+        broadcastNs = broadcastEndNs - beganNs;
+        return true;
     }
 
     /// Called periodically, so that the defragmenter can free the memory around these blocks.
@@ -206,6 +225,7 @@ final class FollowerData implements Follower.Node, AutoCloseable {
     @Override
     public void close() {
         if (applier != null) {
+            applier.broadcast();
             applier.close();
         }
         buffer.close();

@@ -13,6 +13,7 @@ import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.FollowerMessage;
+import io.redpoll.proto.rpc.LeaderMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.proto.rpc.StandbyRequest;
 import java.util.ArrayList;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// takes a lock that [ShardMember] holds while it waits in [#stop()].
 final class GrpcLink implements MasterLink, Follower.Transport {
     private static final long TICK_MS = 1_000;
+    private static final long BROADCAST_RETRY_MS = 1;
 
     /// The connect timeout. It is short because, after a network failure, a new attempt succeeds at once, while an old
     /// attempt waits for the system to retransmit its first packet.
@@ -58,6 +60,8 @@ final class GrpcLink implements MasterLink, Follower.Transport {
 
     /// Used only by the event loop.
     private @Nullable Connections current;
+
+    private boolean isBroadcastScheduled;
 
     /// They are cancelled at the end, because they would keep this link and its parsers in the heap.
     private final Set<Future<?>> timers = ConcurrentHashMap.newKeySet();
@@ -94,6 +98,20 @@ final class GrpcLink implements MasterLink, Follower.Transport {
             follower.tick();
             copy.releaseCachedBlocks();
             schedule(this::tick, TICK_MS);
+        }
+    }
+
+    private void received(LeaderMessage message) {
+        follower.received(message);
+        if (!isBroadcastScheduled) {
+            broadcast();
+        }
+    }
+
+    private void broadcast() {
+        isBroadcastScheduled = !follower.isStopped() && !copy.tryBroadcast();
+        if (isBroadcastScheduled) {
+            schedule(this::broadcast, BROADCAST_RETRY_MS);
         }
     }
 
@@ -287,7 +305,8 @@ final class GrpcLink implements MasterLink, Follower.Transport {
         }
 
         private void openStream(NettyChannelBuilder builder) {
-            up = (ClientCallStreamObserver<FollowerMessage>) open(builder).stream(new Receiver<>(follower::received));
+            up = (ClientCallStreamObserver<FollowerMessage>)
+                    open(builder).stream(new Receiver<>(GrpcLink.this::received));
             up.onNext(Objects.requireNonNull(hello));
         }
 
