@@ -53,7 +53,8 @@ final class RdbPositions {
         }
     }
 
-    /// Whether the loaded file has become the base of a log, and nothing was written since.
+    /// Whether the journal does not continue the loaded file, and nothing was written since. That file is then lossy,
+    /// or has become the base of a log.
     boolean isUnchangedBase() {
         return own() != null && journal.end() == 0 && journal.epochs().starts().isEmpty();
     }

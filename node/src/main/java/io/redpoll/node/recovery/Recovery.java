@@ -194,7 +194,8 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return empty if the journal does not record every change, or if a write is missing from the data
     public Optional<SavedPosition> position() {
-        return journal.isActive() && !missing.any() ? Optional.of(positions.current()) : Optional.empty();
+        boolean isKnown = journal.isActive() || positions.isUnchangedBase();
+        return isKnown && !missing.any() ? Optional.of(positions.current()) : Optional.empty();
     }
 
     private void load(SnapshotConfig snapshot) throws IOException {

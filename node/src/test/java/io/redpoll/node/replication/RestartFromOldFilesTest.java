@@ -116,6 +116,25 @@ class RestartFromOldFilesTest {
     }
 
     @Test
+    void lossyRdbFileKeepsItsPositionIfItIsSavedAgain() {
+        var a = nodes.start("a", portA);
+        var b = nodes.start("b", portB, "--rdb-version", "11");
+        b.replicaOf(a);
+        a.call("SET k 1");
+        b.awaitSync(a);
+        var position = b.status().getPosition();
+        nodes.stop(a);
+
+        for (int start = 0; start < 2; start++) {
+            b.call("SAVE");
+            nodes.stop(b);
+            b = nodes.start("b", portB, "--rdb-version", "11");
+        }
+
+        assertEquals(position, b.promise(2, "S").getFilePosition());
+    }
+
+    @Test
     void nodeReportsItsWritesDuringItsFinalSnapshot() {
         var a = nodes.start("a", portA);
         a.call("SET k 1");
