@@ -178,6 +178,35 @@ class StartFromOldFilesTest {
         await(master, "GET key", "$second");
     }
 
+    @Test
+    void replicaOfARestartedMasterDoesNotWinAgainstANewerRdbFile() throws Exception {
+        startPair("", "");
+        int outdated = all.replicaOf(master, " --replica-priority 200");
+        await(outdated, "INFO replication", "master_link_status:up");
+        int sentinel = startSentinel();
+        all.awaitEach("INFO sentinel", "slaves=2");
+        assertEquals("+OK", ask(replica, "SAVE"));
+        assertEquals("+OK", ask(outdated, "SAVE"));
+        assertEquals("+OK", ask(master, "SET key second"));
+        assertEquals("+OK", ask(master, "SAVE"));
+        await(replica, "GET key", "$second");
+        assertEquals("+OK", ask(sentinel, "SENTINEL FAILOVER mymaster"));
+        for (int node : List.of(master, outdated)) {
+            await(node, "INFO replication", "master_port:" + replica + "\\r\\nmaster_link_status:up");
+        }
+        all.awaitKnownSentinel(replica);
+        all.stop(List.of(sentinel));
+        List.of(master, replica, outdated).forEach(all::stopNode);
+
+        all.startNode(replica);
+        all.startNode(outdated);
+        await(outdated, "INFO replication", "master_link_status:up");
+        all.startNode(master);
+        all.sentinel(sentinel, "only", monitoring(master, 1));
+
+        await(outdated, "GET key", "$second");
+    }
+
     private void failOverAndStopBoth() throws Exception {
         assertEquals("+OK", ask(startSentinel(), "SENTINEL SET mymaster down-after-milliseconds 500"));
         all.stopNode(master);

@@ -1,7 +1,10 @@
 package io.redpoll.node.consensus;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.EpochTable;
+import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.proto.rpc.EpochStart;
 import io.redpoll.proto.rpc.Hello;
@@ -46,6 +49,20 @@ public final class EpochTables {
                 .setEpoch(journal.epochs().epoch())
                 .setOffset(journal.end())
                 .build();
+    }
+
+    /// Where the writes of a journal end. An epoch that a master has continued from an old file counts only once it
+    /// has a write, because its number says nothing about the age of the data.
+    public static Position endOfWrites(EpochTable history, long end) {
+        var position = Position.newBuilder().setOffset(end);
+        for (var start : history.starts().reversed()) {
+            int recordBytes = Frame.sizeOf(Long.BYTES + start.coordinator().getBytes(UTF_8).length);
+            if (!start.coordinator().endsWith(FROM_SNAPSHOT) || start.offset() + recordBytes != position.getOffset()) {
+                return position.setEpoch(start.epoch()).build();
+            }
+            position.setOffset(start.offset());
+        }
+        return position.build();
     }
 
     /// The position up to which a follower's journal is the same as the leader's.

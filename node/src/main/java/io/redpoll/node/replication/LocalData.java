@@ -47,6 +47,11 @@ public record LocalData(
         return EpochTables.position(journal());
     }
 
+    /// See [EpochTables#endOfWrites].
+    Position endOfWrites() {
+        return EpochTables.endOfWrites(journal().epochs(), journal().end());
+    }
+
     long keys() {
         long keys = 0;
         for (int database = 0; database < keyspace().databases(); database++) {

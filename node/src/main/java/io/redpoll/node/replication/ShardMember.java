@@ -290,16 +290,24 @@ public final class ShardMember implements AutoCloseable {
         var reply = role.promise(request).toBuilder();
         if (!EpochTables.otherShard(data.journal().epochs(), identity.shardId()).isEmpty()) {
             reply.setFilePosition(Position.getDefaultInstance()).clearKeys(); // the data is that of a former shard
-        } else if (data.state().is(ServingState.ENDING) && master.isCaughtUp()) {
-            reply.setFilePosition(reply.getPosition()); // no node with fewer writes may win
         } else if (master.current() == null) {
-            startFiles.endIfUnchanged(data, identity).ifPresent(reply::setFilePosition);
+            startFiles
+                    .endIfUnchanged(data, identity)
+                    .or(this::endOfWritesIfNeeded)
+                    .ifPresent(reply::setFilePosition);
         }
         return reply.setReplicaPriority(priority())
                 .setStrict(agreement.replicas() > 0)
                 .setLeaderSilenceMs(lease.silenceMs())
                 .setLease(LeaseRequest.newBuilder().setFromNs(data.time().nowNs()))
                 .build();
+    }
+
+    /// Empty if the journal's end, and whether this node is caught up, already tell the sentinels what it has.
+    private Optional<Position> endOfWritesIfNeeded() {
+        var end = data.endOfWrites();
+        boolean isEnding = data.state().is(ServingState.ENDING) && master.isCaughtUp();
+        return isEnding || !end.equals(data.position()) ? Optional.of(end) : Optional.empty();
     }
 
     /// `replica-priority` as the sentinels see it: a node with a full disk is their last choice.
@@ -433,6 +441,7 @@ public final class ShardMember implements AutoCloseable {
                 .setPort(self.port())
                 .setPeerPort(self.peerPort())
                 .setCaughtUp(effects.isCaughtUp())
+                .setInFullSync(effects.isInFullSync())
                 .setClusterEnabled(data.state().isClusterEnabled())
                 .setLinkUp(following != null && following.link() == Follower.Link.CONNECTED)
                 .setStrictReplicas(leading ? agreement.replicas() : 0)

@@ -146,7 +146,7 @@ final class StandaloneRole {
         var coordinator = role.ownCoordinator();
         // A file with a later epoch is a copy from another node, as after a restore into an empty directory.
         boolean isFromSnapshot = loaded == null
-                ? !data.journal().epochs().starts().isEmpty()
+                ? hasSentinels() || !data.journal().epochs().starts().isEmpty()
                 : data.journal().epochs().epoch() > epoch;
         epoch = Math.max(epoch, data.journal().epochs().epoch());
         boolean isMemoryLost = strict.isInMemory() && (loaded == null || !loaded.edited());

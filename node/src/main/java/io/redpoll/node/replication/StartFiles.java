@@ -30,7 +30,7 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
         } else if (loaded.edited()) {
             end = endOfEditedLog(loaded, identity, strict);
         } else {
-            end = isSound && !areComplete ? data.position() : null;
+            end = isSound && !areComplete ? data.endOfWrites() : null;
         }
         return new StartFiles(
                 areComplete, end, data.position(), data.journal().file().generation(), identity.shardId());
@@ -41,7 +41,7 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
         return saved != null
                         && EpochTables.otherShard(saved.epochs(), identity.shardId())
                                 .isEmpty()
-                ? position(saved.epochs().epoch(), saved.offset())
+                ? EpochTables.endOfWrites(saved.epochs(), saved.offset())
                 : null;
     }
 

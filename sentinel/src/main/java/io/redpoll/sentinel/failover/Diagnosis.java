@@ -48,11 +48,15 @@ public enum Diagnosis {
     /// `repl-ping-replica-period`.
     private static final long LINK_DOWN_MS_MIN = 10_000;
 
-    /// Like [#of(Shard, Function)], without the actions for which the group lacks the authority.
+    /// What is known about a master.
     ///
-    /// @param silenceMs the time since the master's last reply
-    static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, long silenceMs, Authority authority) {
-        var diagnosis = of(shard, verdicts, silenceMs);
+    /// @param silenceMs the time since its last reply
+    /// @param epoch that of its data; older than the shard's if it has failed before it could lead
+    record LastKnown(long silenceMs, long epoch) {}
+
+    /// Like [#of(Shard, Function)], without the actions for which the group lacks the authority.
+    static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last, Authority authority) {
+        var diagnosis = of(shard, verdicts, last);
         if (authority == Authority.FULL || diagnosis == WELL || diagnosis == ADOPT) {
             return diagnosis;
         }
@@ -82,13 +86,13 @@ public enum Diagnosis {
 
     /// Decides by what is already known, without asking a node.
     public static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts) {
-        return of(shard, verdicts, 0);
+        return of(shard, verdicts, new LastKnown(0, shard.epoch()));
     }
 
-    private static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, long silenceMs) {
+    private static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last) {
         var master = verdicts.apply(shard.master());
         if (master.objectivelyDown()) {
-            return replacementOf(shard, verdicts, silenceMs);
+            return replacementOf(shard, verdicts, last);
         }
         var observation = master.observation();
         if (observation == null || master.down()) {
@@ -116,15 +120,22 @@ public enum Diagnosis {
         if (!allHeard) {
             return UNCLEAR;
         }
-        var replicas = shard.replicas().stream().map(verdicts).toList();
-        var complete = replicas.stream()
+        return mayAbsentReplicaBeNewer(shard, verdicts, observation.status()) ? AWAIT_REPLICA : ELECT;
+    }
+
+    private static boolean mayAbsentReplicaBeNewer(
+            Shard shard, Function<NodeEntry, Verdict> verdicts, StatusReply master) {
+        boolean hasLostData = !master.getCaughtUp() || (master.getMissedLeader() && dataEpoch(master) < shard.epoch());
+        var complete = shard.nodes().stream()
+                .map(verdicts)
                 .map(Verdict::observation)
                 .filter(Objects::nonNull)
                 .map(Observation::status)
-                .filter(StatusReply::getCaughtUp)
+                .filter(Diagnosis::mayBeComplete)
                 .toList();
-        boolean mayLackWrites = !observation.status().getCaughtUp() && haveAllMissedMaster(complete, shard);
-        return mayLackWrites && replicas.stream().anyMatch(Verdict::down) ? AWAIT_REPLICA : ELECT;
+        return hasLostData
+                && haveAllMissed(complete, shard.epoch())
+                && shard.replicas().stream().map(verdicts).anyMatch(Verdict::down);
     }
 
     /// What to do if an awaited node has not returned in time. It is this diagnosis if that awaits no node.
@@ -136,7 +147,7 @@ public enum Diagnosis {
         };
     }
 
-    private static Diagnosis replacementOf(Shard shard, Function<NodeEntry, Verdict> verdicts, long silenceMs) {
+    private static Diagnosis replacementOf(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last) {
         var answers = shard.replicas().stream()
                 .map(verdicts)
                 .map(Verdict::observation)
@@ -152,24 +163,24 @@ public enum Diagnosis {
         if (eligible.isEmpty()) {
             return NO_CANDIDATE;
         }
-        var complete = eligible.stream().filter(StatusReply::getCaughtUp).toList();
+        var complete = eligible.stream().filter(Diagnosis::mayBeComplete).toList();
         var candidates = complete.stream()
-                .filter(status -> !isStale(status, shard, silenceMs))
+                .filter(status -> !isStale(status, shard, last.silenceMs()))
                 .toList();
         if (candidates.isEmpty() && !complete.isEmpty()) {
             return STALE_REPLICAS;
         }
-        return haveAllMissedMaster(candidates, shard) ? AWAIT_MASTER : FAIL_OVER;
+        return haveAllMissed(candidates, Math.min(shard.epoch(), last.epoch())) ? AWAIT_MASTER : FAIL_OVER;
     }
 
-    private static boolean haveAllMissedMaster(List<StatusReply> nodes, Shard shard) {
-        return !nodes.isEmpty() && nodes.stream().allMatch(node -> hasMissedMaster(node, shard));
+    private static boolean mayBeComplete(StatusReply node) {
+        return node.getCaughtUp() || node.getInFullSync();
     }
 
-    /// A former master continues its own epoch after a restart. It and its replicas do not know what they missed.
-    private static boolean hasMissedMaster(StatusReply node, Shard shard) {
-        boolean seemsCurrent = node.getRole() == Role.LEADER || node.getLinkUp();
-        return node.getMissedLeader() || (seemsCurrent && dataEpoch(node) < shard.epoch());
+    /// Whether the master of an epoch may have writes that none of these nodes has. A former master does not report
+    /// that, because it continues its own epoch after a restart.
+    private static boolean haveAllMissed(List<StatusReply> nodes, long epoch) {
+        return !nodes.isEmpty() && nodes.stream().allMatch(node -> node.getMissedLeader() || dataEpoch(node) < epoch);
     }
 
     /// Whether a replica lost its link too long before the master's last reply. In strict mode, the election itself

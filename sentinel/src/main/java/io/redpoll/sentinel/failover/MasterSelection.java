@@ -71,7 +71,7 @@ public final class MasterSelection {
         var complete = granted.stream().filter(PromiseReply::getCaughtUp).toList();
         if (!complete.isEmpty()) {
             var longest = complete.stream()
-                    .map(PromiseReply::getPosition)
+                    .map(MasterSelection::positionOfData)
                     .max(BY_POSITION)
                     .orElseThrow();
             var best = granted.stream()

@@ -50,6 +50,9 @@ final class ShardSupervisor {
     private volatile long retryNs = RETRY_NS_MIN;
     private volatile String lastWarning = "";
 
+    /// The last epoch that has got a leader from this supervisor, which may fail before its next heartbeat.
+    private volatile long electedEpoch;
+
     /// When the supervisor began to wait for a node's return; null if it is not waiting.
     private volatile @Nullable Long awaitingSinceNs;
 
@@ -122,8 +125,7 @@ final class ShardSupervisor {
     }
 
     private Diagnosis diagnose(Shard shard) {
-        var diagnosis =
-                Diagnosis.of(shard, node -> verdict(shard, node), silenceMs(shard.master()), authority.apply(shard));
+        var diagnosis = Diagnosis.of(shard, node -> verdict(shard, node), lastKnown(shard), authority.apply(shard));
         if (diagnosis == Diagnosis.WELL) {
             awaitingSinceNs = null;
         }
@@ -144,11 +146,14 @@ final class ShardSupervisor {
         return clock.nowNs() - sinceNs < RETURN_NS_MAX ? diagnosis : diagnosis.afterWait();
     }
 
-    /// The time since a node's last reply. It is endless if this sentinel has never heard the node, which may have
-    /// failed long before this sentinel started.
-    private long silenceMs(NodeEntry node) {
-        var last = health.lastObservation(node);
-        return last == null ? Long.MAX_VALUE : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.askedAtNs());
+    /// A master that this sentinel has never heard may have led, and may have failed long ago.
+    private Diagnosis.LastKnown lastKnown(Shard shard) {
+        var last = health.lastObservation(shard.master());
+        return last == null
+                ? new Diagnosis.LastKnown(Long.MAX_VALUE, shard.epoch())
+                : new Diagnosis.LastKnown(
+                        TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.askedAtNs()),
+                        Math.max(electedEpoch, Diagnosis.dataEpoch(last.status())));
     }
 
     private Verdict verdict(Shard shard, NodeEntry node) {
@@ -401,6 +406,7 @@ final class ShardSupervisor {
             return false;
         }
         retryNs = RETRY_NS_MIN;
+        electedEpoch = result.epoch();
         if (!leader.equals(shard.master())) {
             events.tell("+promoted-slave", shard, leader);
             if (candidacy.equals(Ballot.Candidacy.OPEN)) {

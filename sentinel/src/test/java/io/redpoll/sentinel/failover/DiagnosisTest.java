@@ -38,6 +38,20 @@ class DiagnosisTest {
     }
 
     @Test
+    void masterIsAwaitedIfOnlyItHasTheLastEpoch() {
+        assertEquals(Diagnosis.AWAIT_MASTER, diagnose(5, OBJECTIVELY_DOWN, follows(4)));
+        var copying = complete(4).setCaughtUp(false).setInFullSync(true);
+        assertEquals(Diagnosis.AWAIT_MASTER, diagnose(5, OBJECTIVELY_DOWN, seen(copying)));
+        assertEquals(Diagnosis.FAIL_OVER, diagnose(6, OBJECTIVELY_DOWN, follows(5)), "it has not led in epoch 6");
+    }
+
+    @Test
+    void replicaIsAwaitedIfTheMasterIsBackWithALogFromBeforeItsEpoch() {
+        assertEquals(Diagnosis.AWAIT_REPLICA, diagnose(6, restarted(true), DOWN));
+        assertEquals(Diagnosis.ELECT, diagnose(5, restarted(true), DOWN));
+    }
+
+    @Test
     void replicaIsAwaitedIfTheMasterIsBackWithoutItsData() {
         assertEquals(Diagnosis.AWAIT_REPLICA, diagnose(false, 5, restarted(false), restarted(true), DOWN));
         assertEquals(Diagnosis.ELECT, diagnose(false, 5, restarted(true), restarted(true), DOWN));
@@ -53,7 +67,7 @@ class DiagnosisTest {
     /// The limit is 10 s plus ten timeouts, and the time since the master's failure does not count.
     @Test
     void masterIsNotReplacedByAReplicaThatLostItsLinkLongBefore() {
-        var replica = StatusReply.newBuilder().setCaughtUp(true).setValidityFactor(10);
+        var replica = complete(5).setValidityFactor(10);
         assertEquals(
                 Diagnosis.FAIL_OVER, diagnose(5, OBJECTIVELY_DOWN, seen(replica.setLinkDownMs(SILENCE_MS + 20_000))));
         assertEquals(
@@ -113,7 +127,11 @@ class DiagnosisTest {
                 .addAllReplicas(ids.subList(1, ids.size()))
                 .build();
         var shard = new Shard(isPlain, entry, nodes, new Directives(2, 1_000, 60_000, 1, "", "", true));
-        return Diagnosis.of(shard, node -> verdicts[ids.indexOf(node.getId())], SILENCE_MS, Authority.FULL);
+        return Diagnosis.of(
+                shard,
+                node -> verdicts[ids.indexOf(node.getId())],
+                new Diagnosis.LastKnown(SILENCE_MS, 5),
+                Authority.FULL);
     }
 
     private static Verdict leads(long epoch) {
@@ -125,14 +143,17 @@ class DiagnosisTest {
     }
 
     private static Verdict restarted(boolean isCaughtUp) {
-        return seen(StatusReply.newBuilder().setCaughtUp(isCaughtUp).setMissedLeader(true));
+        return seen(complete(5).setCaughtUp(isCaughtUp).setMissedLeader(true));
     }
 
     private static Verdict seen(Role role, long epoch) {
-        return seen(StatusReply.newBuilder()
-                .setRole(role)
+        return seen(complete(epoch).setRole(role));
+    }
+
+    private static StatusReply.Builder complete(long epoch) {
+        return StatusReply.newBuilder()
                 .setCaughtUp(true)
-                .setPosition(Position.newBuilder().setEpoch(epoch)));
+                .setPosition(Position.newBuilder().setEpoch(epoch));
     }
 
     private static Verdict seen(StatusReply.Builder status) {
