@@ -73,7 +73,8 @@ class NodesWithoutVolumesTest {
         all.startNode(master);
 
         awaitFailover();
-        int elected = ask(master, "ROLE").startsWith("[$master") ? master : replica;
+        var address = ask(all.running().getFirst(), "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster");
+        int elected = address.endsWith("$" + master + "]") ? master : replica;
         await(elected, "SET key second", "+OK");
         await(master, "GET key", "$second");
         await(replica, "GET key", "$second");
