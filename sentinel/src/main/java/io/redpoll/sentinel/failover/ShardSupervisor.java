@@ -126,7 +126,9 @@ final class ShardSupervisor {
 
     private Diagnosis diagnose(Shard shard) {
         var diagnosis = Diagnosis.of(shard, node -> verdict(shard, node), lastKnown(shard), authority.apply(shard));
-        if (diagnosis == Diagnosis.WELL) {
+        if (diagnosis == Diagnosis.WELL
+                || shard.nodes().stream()
+                        .allMatch(node -> health.of(node, shard).down())) {
             awaitingSinceNs = null;
         }
         if (diagnosis.afterWait() == diagnosis) {
