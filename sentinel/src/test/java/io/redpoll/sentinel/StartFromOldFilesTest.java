@@ -207,6 +207,35 @@ class StartFromOldFilesTest {
         await(outdated, "GET key", "$second");
     }
 
+    @Test
+    void electionWaitsForTheReplicaThatMadeItsMasterStepDown() throws Exception {
+        startPair("", WITH_LOG);
+        int outdated = all.replicaOf(master, "");
+        await(outdated, "GET key", "$first");
+        int sentinel = startSentinel();
+        all.awaitEach("INFO sentinel", "slaves=2");
+        all.awaitKnownSentinel(replica);
+        all.awaitKnownSentinel(outdated);
+        assertEquals("+OK", ask(sentinel, "SENTINEL SET mymaster down-after-milliseconds 500"));
+        assertEquals("+OK", ask(master, "SAVE"));
+        assertEquals("+OK", ask(outdated, "SAVE"));
+        all.stopNode(outdated);
+        assertEquals("+OK", ask(master, "SET key second"));
+        await(replica, "GET key", "$second");
+        all.stop(List.of(sentinel));
+        all.stopNode(master);
+
+        all.startNode(master);
+        all.startNode(outdated);
+        Await.until("the master steps down", () -> all.countInLog("has lost in its restart") > 0);
+        all.stopNode(replica);
+        all.sentinel(sentinel, "only", monitoring(master, 1));
+        Await.until("the sentinel waits", () -> all.countInLog("waits for its replicas") > 0);
+        all.startNode(replica);
+
+        await(outdated, "GET key", "$second");
+    }
+
     private void failOverAndStopBoth() throws Exception {
         assertEquals("+OK", ask(startSentinel(), "SENTINEL SET mymaster down-after-milliseconds 500"));
         all.stopNode(master);

@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.consensus.EpochTables;
 import io.redpoll.node.consensus.NodeIdentity;
+import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.Position;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ final class LostWritesCheck {
 
     private volatile long pauseNumber;
     private volatile boolean wasEmpty;
+    private volatile String newerReplica = "";
 
     LostWritesCheck(LocalData data, NodeIdentity identity, LeaderlessPause pause) {
         this.data = data;
@@ -48,24 +50,27 @@ final class LostWritesCheck {
         return wasEmpty && isOpen();
     }
 
+    /// The id of the replica that may have newer writes; empty if there is none, or if the journal has changed since.
+    String newerReplica() {
+        return newerReplica.isEmpty() || !isOpen() ? "" : newerReplica;
+    }
+
     /// Compares the journal of a replica with the master's. If it has just the loaded writes, the pause ends.
     ///
     /// @return whether the replica may have writes that the master lacks
     boolean findsLostWrites(Hello replica) {
-        if (!isOpen() || !replica.getShardId().equals(identity.shardId())) {
+        if (!isOpen() || !replica.getShardId().equals(identity.shardId()) || !Ids.isValid(replica.getNodeId())) {
             return false;
-        }
-        if (replica.getHistoryCount() == 0) {
-            return replica.getHasKeys(); // only an election compares the positions of such files
         }
         var journal = data.journal();
         long common = EpochTables.commonOffset(journal.epochs(), journal.end(), replica);
-        if (common < replica.getOffset()) {
-            return true;
-        }
-        if (common == journal.epochs().starts().getLast().offset()) {
+        // Only an election can compare files without a history.
+        boolean mayBeNewer = replica.getHistoryCount() == 0 ? replica.getHasKeys() : common < replica.getOffset();
+        if (mayBeNewer) {
+            newerReplica = replica.getNodeId();
+        } else if (common == journal.epochs().starts().getLast().offset()) {
             pause.endPause(pauseNumber);
         }
-        return false;
+        return mayBeNewer;
     }
 }

@@ -441,6 +441,7 @@ public final class ShardMember implements AutoCloseable {
                 .setPort(self.port())
                 .setPeerPort(self.peerPort())
                 .setCaughtUp(effects.isCaughtUp())
+                .setNewerReplica(lostWrites.newerReplica())
                 .setInFullSync(effects.isInFullSync())
                 .setClusterEnabled(data.state().isClusterEnabled())
                 .setLinkUp(following != null && following.link() == Follower.Link.CONNECTED)

@@ -125,6 +125,11 @@ public enum Diagnosis {
 
     private static boolean mayAbsentReplicaBeNewer(
             Shard shard, Function<NodeEntry, Verdict> verdicts, StatusReply master) {
+        var newer = master.getNewerReplica();
+        if (!newer.isEmpty()
+                && shard.node(newer).map(verdicts).filter(Verdict::down).isPresent()) {
+            return true;
+        }
         boolean hasLostData = !master.getCaughtUp() || (master.getMissedLeader() && dataEpoch(master) < shard.epoch());
         var complete = shard.nodes().stream()
                 .map(verdicts)

@@ -52,6 +52,13 @@ class DiagnosisTest {
     }
 
     @Test
+    void replicaIsAwaitedIfTheMasterHasSteppedDownForIt() {
+        var master = seen(complete(5).setCaughtUp(false).setNewerReplica("s"));
+        assertEquals(Diagnosis.AWAIT_REPLICA, diagnose(true, 5, master, follows(5), DOWN));
+        assertEquals(Diagnosis.ELECT, diagnose(true, 5, master, DOWN, follows(5)));
+    }
+
+    @Test
     void replicaIsAwaitedIfTheMasterIsBackWithoutItsData() {
         assertEquals(Diagnosis.AWAIT_REPLICA, diagnose(false, 5, restarted(false), restarted(true), DOWN));
         assertEquals(Diagnosis.ELECT, diagnose(false, 5, restarted(true), restarted(true), DOWN));
