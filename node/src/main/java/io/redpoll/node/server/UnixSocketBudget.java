@@ -18,15 +18,14 @@ import java.util.Queue;
 ///
 /// They count towards the memory limit of this process until the client reads them or closes its end, and nothing can
 /// take them back. So each connection is charged its whole send buffer in advance. A second descriptor shows whether
-/// replies remain after the channel is closed. It does not show those that a client has spliced into a pipe.
+/// replies remain after the channel is closed.
 final class UnixSocketBudget {
-    /// The charge for connections in the first half of the budget. The others get small buffers, which are slower.
-    static final int LARGE_BYTES = 256 << 10;
-
-    static final int SMALL_BYTES = 12 << 10;
+    /// Linux splits writes into packets of at most this size. From about 3,700 bytes on, a packet has pages of its own,
+    /// and a client could keep these by splicing one byte into a pipe. No counter of the socket would show that.
+    private static final int SEND_BUFFER_BYTES = 3 << 10;
 
     /// Linux doubles SO_SNDBUF, and the last write may exceed that by half. The rest is for the socket itself.
-    private static final int CHARGE_PER_BUFFER_BYTE = 4;
+    static final int CONNECTION_BYTES = 4 * SEND_BUFFER_BYTES;
 
     /// How many closed connections are checked for each new one.
     private static final int CHECKS_MAX = 8;
@@ -35,16 +34,14 @@ final class UnixSocketBudget {
     private static final MethodHandle DUP =
             LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow("dup"), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
-    private record Charge(Socket duplicate, int bytes) {}
-
     private final long bytesMax;
 
     @GuardedBy("this")
     private long usedBytes;
 
-    /// Closed connections whose clients have unread replies.
+    /// The second descriptors of closed connections whose clients have unread replies.
     @GuardedBy("this")
-    private final Queue<Charge> closed = new ArrayDeque<>();
+    private final Queue<Socket> closed = new ArrayDeque<>();
 
     UnixSocketBudget(long bytesMax) {
         this.bytesMax = bytesMax;
@@ -57,18 +54,17 @@ final class UnixSocketBudget {
         for (int left = Math.min(CHECKS_MAX, closed.size()); left > 0; left--) {
             releaseOrKeep(closed.remove());
         }
-        int bytes = usedBytes + LARGE_BYTES <= bytesMax / 2 ? LARGE_BYTES : SMALL_BYTES;
-        if (usedBytes + bytes > bytesMax) {
+        if (usedBytes + CONNECTION_BYTES > bytesMax) {
             return false;
         }
-        channel.config().setOption(ChannelOption.SO_SNDBUF, bytes / CHARGE_PER_BUFFER_BYTE);
+        channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
         int descriptor = duplicate(channel.fd().intValue());
         if (descriptor < 0) {
             return false;
         }
-        add(bytes);
-        var charge = new Charge(new Socket(descriptor), bytes);
-        channel.closeFuture().addListener(_ -> end(charge));
+        add(CONNECTION_BYTES);
+        var duplicate = new Socket(descriptor);
+        channel.closeFuture().addListener(_ -> end(duplicate));
         return true;
     }
 
@@ -80,24 +76,24 @@ final class UnixSocketBudget {
         }
     }
 
-    private synchronized void end(Charge charge) {
+    private synchronized void end(Socket duplicate) {
         try {
-            charge.duplicate().shutdown(); // the client would not notice the end otherwise
+            duplicate.shutdown(); // the client would not notice the end otherwise
         } catch (IOException alreadyClosed) {
             // The client has left.
         }
-        releaseOrKeep(charge);
+        releaseOrKeep(duplicate);
     }
 
     @GuardedBy("this")
-    private void releaseOrKeep(Charge charge) {
-        if (SocketBuffers.unreadByPeer(charge.duplicate()) > 0) {
-            closed.add(charge);
+    private void releaseOrKeep(Socket duplicate) {
+        if (SocketBuffers.unreadByPeer(duplicate) > 0) {
+            closed.add(duplicate);
             return;
         }
-        add(-charge.bytes());
+        add(-CONNECTION_BYTES);
         try {
-            charge.duplicate().close();
+            duplicate.close();
         } catch (IOException failed) {
             // Linux frees the descriptor anyway.
         }

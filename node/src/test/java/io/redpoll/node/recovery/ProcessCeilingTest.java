@@ -116,12 +116,12 @@ class ProcessCeilingTest {
         var options = List.of("--unixsocket", address.getPath().toString());
         try (var node = start(options, "-Dredpoll.memory-limit=" + (256 << 20));
                 var client = new RespClient(node.port)) {
-            for (int i = 0; i < 800; i++) {
+            for (int i = 0; i < 1500; i++) {
                 clients.add(SocketChannel.open(address));
             }
 
             Await.until("some are refused", () -> client.info("rejected_connections") > 0);
-            assertTrue(client.info("connected_clients") > 500);
+            assertTrue(client.info("connected_clients") > 1000);
         } finally {
             for (var client : clients) {
                 client.close();

@@ -33,7 +33,7 @@ class UnixSocketBudgetTest {
     private final EventLoopGroup loop = EventLoops.make(1, Thread.ofPlatform().factory());
     private final BlockingQueue<UnixChannel> accepted = new LinkedBlockingQueue<>();
     private final List<SocketChannel> clients = new ArrayList<>();
-    private final UnixSocketBudget budget = new UnixSocketBudget(UnixSocketBudget.SMALL_BYTES);
+    private final UnixSocketBudget budget = new UnixSocketBudget(UnixSocketBudget.CONNECTION_BYTES);
 
     @TempDir
     private Path directory;
@@ -68,7 +68,7 @@ class UnixSocketBudgetTest {
 
         int bytes = Channels.newInputStream(clients.getFirst()).readAllBytes().length;
 
-        assertTrue(bytes > 0 && bytes < UnixSocketBudget.SMALL_BYTES, bytes + " bytes");
+        assertTrue(bytes > 0 && bytes < UnixSocketBudget.CONNECTION_BYTES, bytes + " bytes");
         assertTrue(budget.tryAdmit(connect()));
     }
 
