@@ -42,10 +42,11 @@ public final class AofLoader {
         }
         var walk = new AofWalk(disk, config, manifest, AofWalk.visiting(sink));
         walk.run();
-        if (walk.isEdited() && config.verify() == Verify.STRICT) {
+        var foreignChange = walk.firstForeignChange();
+        if (foreignChange != null && config.verify() == Verify.STRICT) {
             throw new JournalException(
                     "%s. With aof-verify strict such files are refused: restore the file from a copy, or start once with aof-verify lenient."
-                            .formatted(walk.warnings().getFirst()));
+                            .formatted(foreignChange));
         }
         var warnings = new ArrayList<String>();
         walk.warnings().forEach(warning -> warnings.add(warning + ", and is loaded as it is"));

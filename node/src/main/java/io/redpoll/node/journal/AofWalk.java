@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 ///   but the log counts as *edited*: its positions no longer agree with those of other nodes.
 /// - Any other difference from the annotations: the file has *changed*. Damage and a deliberate edit look the same, so
 ///   it is refused, unless the operator has [accepted][AofEdits] it. Then the log counts as edited, too.
+/// - An epoch out of order: the node has begun a new history, and has stopped before the rewrite. The log counts as
+///   edited, although no one else has written to it.
 /// - Bytes that cannot be parsed as commands: the file is refused, whatever the reason.
 ///
 /// A record whose length points beyond the file is torn only if the announced bytes are missing, too; otherwise one
@@ -77,6 +79,7 @@ final class AofWalk {
     private EpochTable epochs = EpochTable.EMPTY;
     private long lastEpoch;
     private boolean edited;
+    private @Nullable String firstForeignChange;
     private boolean acceptsChanges;
     private final Set<Path> changedFiles = new LinkedHashSet<>();
     private long commands;
@@ -586,7 +589,7 @@ final class AofWalk {
                 || !epochs.follows(start.epoch(), start.coordinator())
                 || start.offset() < 0
                 || (last != null && start.offset() < last.offset())) {
-            edit(at, "names an epoch that does not follow the earlier ones");
+            distrustPositions("%s: byte %d names an epoch that does not follow the earlier ones".formatted(path, at));
             return;
         }
         epochs = epochs.with(start.epoch(), start.offset(), start.coordinator());
@@ -637,9 +640,17 @@ final class AofWalk {
     }
 
     private void edit(long at, String what) {
+        var warning = "%s: byte %d %s; it was edited, or written by another server".formatted(path, at, what);
+        if (firstForeignChange == null) {
+            firstForeignChange = warning;
+        }
+        distrustPositions(warning);
+    }
+
+    private void distrustPositions(String warning) {
         edited = true;
         if (warnings.size() < WARNINGS_MAX) {
-            warnings.add("%s: byte %d %s; it was edited, or written by another server".formatted(path, at, what));
+            warnings.add(warning);
         }
     }
 
@@ -685,6 +696,12 @@ final class AofWalk {
 
     boolean isEdited() {
         return edited;
+    }
+
+    /// Describes the first bytes that a person or another server has written; null if there are none.
+    @Nullable
+    String firstForeignChange() {
+        return firstForeignChange;
     }
 
     long commands() {

@@ -104,6 +104,27 @@ class AofTest {
     }
 
     @Test
+    void strictVerificationAcceptsOwnLogWithASecondHistory() throws IOException {
+        try (var node = AofNode.on(disk)) {
+            node.journal.begin(5, "first");
+            node.set(0, "one", "1");
+            node.step();
+        }
+        var strict = JournalConfigs.like(AofNode.CONFIG).strict().build();
+        var loaded = AofNode.load(disk, strict, new ArrayList<>()).withoutHistory();
+        try (var journal = new Journal(strict, 64 << 10)) {
+            journal.resetTo(loaded.end(), loaded.epochs());
+            var writer = AofWriter.unstarted(journal, strict, disk, () -> 0, loaded, _ -> {});
+            journal.begin(2, "second");
+            writer.close();
+        }
+
+        var commands = new ArrayList<String>();
+        assertTrue(AofNode.load(disk, strict, commands).edited());
+        assertEquals(List.of("0: SET one 1"), commands);
+    }
+
+    @Test
     void whatWasWrittenIsLoadedAtTheSamePositions() throws IOException {
         long end;
         EpochTable epochs;
