@@ -125,6 +125,21 @@ class StartFromOldFilesTest {
     }
 
     @Test
+    void logThatIsSwitchedOnBeforeTheElectionIsWrittenDirectlyAfterIt() throws Exception {
+        startPair(WITH_LOG, "");
+        int sentinel = startSentinel();
+        all.stop(List.of(sentinel));
+        assertEquals("+OK", ask(master, "CONFIG SET appendonly no"));
+        all.restartNode(master);
+        assertEquals("+OK", ask(master, "CONFIG SET appendonly no"));
+        assertEquals("+OK", ask(master, "CONFIG SET appendonly yes"));
+
+        all.sentinel(sentinel, "only", monitoring(master, 1));
+
+        all.awaitFirstRewrite(master);
+    }
+
+    @Test
     void logFromAnRdbFileIsNotRewrittenWhileTheMasterIsDown() throws Exception {
         startPair("", "");
         assertEquals("+OK", ask(replica, "SAVE"));

@@ -314,17 +314,11 @@ public final class Recovery implements AutoCloseable {
     /// and [#endTransitory()] stops it. The files then contain the data of that moment, for a later start with
     /// `appendonly`.
     ///
-    /// @throws IOException on a replica whose data lacks a write, because only the current file still has that
-    ///     write; also on a node that has started from old files, whose age a rewrite would hide
+    /// @throws IOException if there is a [#rewriteObjection()]
     synchronized AofWriter writerForRewrite() throws IOException {
-        if (missing.any()) {
-            throw new IOException("a write of the master could not be applied here, and only the present file has it");
-        }
-        boolean waitsWithOutdatedLog =
-                journal.end() == outdatedLogEnd && dispatch.state().master().isEmpty();
-        if (waitsWithOutdatedLog || positions.isUnchangedBase()) {
-            throw new IOException(
-                    "this node waits for an election, and only the present files show the age of its data");
+        var objection = rewriteObjection();
+        if (objection != null) {
+            throw new IOException(objection);
         }
         var writing = writer;
         if (writing == null) {
@@ -333,6 +327,19 @@ public final class Recovery implements AutoCloseable {
             writer = writing;
         }
         return writing;
+    }
+
+    /// Why the present files must not be replaced by a rewrite; null if they may be. Safe for any thread.
+    @Nullable
+    String rewriteObjection() {
+        if (missing.any()) {
+            return "a write of the master could not be applied here, and only the present file has it";
+        }
+        boolean waitsWithOutdatedLog =
+                journal.end() == outdatedLogEnd && dispatch.state().master().isEmpty();
+        return waitsWithOutdatedLog || positions.isUnchangedBase()
+                ? "this node waits for an election, and only the present files show the age of its data"
+                : null;
     }
 
     /// Stops the thread of [#writerForRewrite()], unless `appendonly` was switched on meanwhile.

@@ -103,7 +103,11 @@ public final class Rewriter implements AutoCloseable {
     /// attempt waits for a minute; after each further failure twice as long, up to an hour.
     public void requestIfDue() {
         var writer = recovery.writer();
-        if (writer != null && !isRunning() && !isHeldBack() && !mustPause() && (isNewWanted || writer.isRewriteDue())) {
+        if (writer == null || isRunning() || isHeldBack() || mustPause()) {
+            return;
+        }
+        // A refused attempt would count as a failure, and so delay the first one that can succeed.
+        if ((isNewWanted || writer.isRewriteDue()) && recovery.rewriteObjection() == null) {
             LOG.log(
                     Level.INFO,
                     "Starting automatic rewriting of AOF: {0} bytes, {1} when it was last rewritten",
