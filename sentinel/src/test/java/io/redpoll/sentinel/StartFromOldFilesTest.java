@@ -181,6 +181,22 @@ class StartFromOldFilesTest {
     }
 
     @Test
+    void waitBeginsAgainIfTheWholeShardWasDownAgain() throws Exception {
+        startPair(WITH_LOG, WITH_LOG);
+        failOverAndStopBoth();
+        all.startNode(master);
+        Await.until("the sentinel waits", () -> all.countInLog("waits for its master") > 0);
+        long waits = all.countInLog("waits for its master");
+        long failures = all.countInLog("+sdown slave");
+        all.stopNode(master);
+        Await.until("both are down", () -> all.countInLog("+sdown slave") > failures);
+
+        all.startNode(master);
+
+        Await.until("the sentinel waits again", () -> all.countInLog("waits for its master") > waits);
+    }
+
+    @Test
     void emptyFormerMasterDoesNotReplaceItsSuccessor() throws Exception {
         startPair("", WITH_LOG);
         failOverAndStopBoth();
