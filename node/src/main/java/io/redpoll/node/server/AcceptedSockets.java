@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.unix.UnixChannel;
 import io.redpoll.proto.net.FileDescriptors;
+import io.redpoll.proto.net.TcpSocketBudget;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import java.io.IOException;
@@ -81,6 +82,11 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
                 : queued.usedBytes() / QUEUED_BYTES + servedCount.get() + OTHER_DESCRIPTORS;
     }
 
+    /// The lowest number of the descriptors that clients must leave free.
+    long descriptorLimit() {
+        return descriptorLimit;
+    }
+
     /// Counts a socket that was closed without being served. Safe for any thread.
     void countRefusal() {
         onRefusal.run();
@@ -88,6 +94,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
 
     private void refuse(Channel socket) {
         countRefusal();
+        TcpSocketBudget.PROCESS.limitOrphans(socket);
         socket.unsafe().closeForcibly(); // it has no event loop yet
     }
 

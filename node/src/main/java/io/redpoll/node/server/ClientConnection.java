@@ -18,6 +18,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.node.command.User;
+import io.redpoll.proto.net.TcpSocketBudget;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -297,7 +298,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponedBytes += POSTPONED_READ_BYTES + received.readableBytes();
             if (postponedBytes > POSTPONED_BYTES_MAX) {
                 received.release();
-                SocketBuffers.close(channel);
+                TcpSocketBudget.PROCESS.close(channel);
             } else {
                 postponed.add(() -> channelRead(context, message));
             }
@@ -354,7 +355,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void closeIfPeerHasLeft() {
         if (isHalfClosed && postponed == null && needsOpenInput()) {
             flushDeferred();
-            SocketBuffers.close(channel);
+            TcpSocketBudget.PROCESS.close(channel);
         }
     }
 
@@ -645,7 +646,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (replies.isEmpty()) {
             leave();
             channel.writeAndFlush(channel.alloc().buffer(0))
-                    .addListener(successor == null ? _ -> SocketBuffers.close(channel) : _ -> execute(this::detach));
+                    .addListener(
+                            successor == null
+                                    ? _ -> TcpSocketBudget.PROCESS.close(channel)
+                                    : _ -> execute(this::detach));
         }
         if (counted && channel.isActive() && outputBytes() > 0) {
             sessions.add(session); // until it has read its replies, it counts towards all limits
@@ -883,7 +887,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void reset() {
-        SocketBuffers.dropOnClose(channel);
+        TcpSocketBudget.resetOnClose(channel);
         close();
     }
 
@@ -895,7 +899,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         } else if (!channel.eventLoop().inEventLoop()) {
             return; // each call would queue a task
         }
-        SocketBuffers.close(channel);
+        TcpSocketBudget.PROCESS.close(channel);
         if (channel.eventLoop().inEventLoop() && !running) {
             session.closing();
             // At once, because the command of another client may need this memory.

@@ -18,6 +18,7 @@ import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
 import io.redpoll.node.config.ConfigException;
+import io.redpoll.proto.net.TcpSocketBudget;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -236,7 +237,7 @@ final class Listeners implements AutoCloseable {
 
     private Channel bindTcp(String host, int tcpPort, int backlog) throws IOException {
         var address = new InetSocketAddress(host, tcpPort);
-        var bootstrap = bootstrap(backlog, accept)
+        var bootstrap = bootstrap(backlog, this::acceptTcp)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true);
         if (!Epoll.isAvailable()) {
@@ -248,6 +249,11 @@ final class Listeners implements AutoCloseable {
             bootstrap.channelFactory(onlyIpv4);
         }
         return bind(bootstrap, address, "TCP listening socket " + host + ":" + tcpPort);
+    }
+
+    private void acceptTcp(Channel channel) {
+        TcpSocketBudget.PROCESS.admit(channel);
+        accept.accept(channel);
     }
 
     private Channel bindUnix(Path path, int mode, String group, int backlog) throws IOException {
@@ -281,7 +287,7 @@ final class Listeners implements AutoCloseable {
     }
 
     private Consumer<Channel> acceptWithin(long bufferBytesMax) {
-        var budget = new UnixSocketBudget(bufferBytesMax);
+        var budget = new UnixSocketBudget(bufferBytesMax, sockets.descriptorLimit());
         return channel -> {
             if (budget.tryAdmit((UnixChannel) channel)) {
                 accept.accept(channel);

@@ -2,10 +2,8 @@ package io.redpoll.node.server;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.unix.RawUnixChannelOption;
 import io.netty.channel.unix.Socket;
-import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -45,24 +43,5 @@ final class SocketBuffers {
         } catch (IOException unsupported) {
             return 0;
         }
-    }
-
-    /// Makes the kernel drop unsent bytes when the channel is closed. It would otherwise keep them for minutes.
-    static void dropOnClose(Channel channel) {
-        try {
-            if (channel.isOpen()) {
-                channel.config().setOption(ChannelOption.SO_LINGER, 0);
-            }
-        } catch (ChannelException closed) {
-            // Another thread has closed it meanwhile.
-        }
-    }
-
-    /// Closes a channel, and drops its unsent bytes if the process is short of memory.
-    static void close(Channel channel) {
-        if (MemoryCeiling.isFilledBySockets()) {
-            dropOnClose(channel);
-        }
-        channel.close();
     }
 }

@@ -34,7 +34,11 @@ final class UnixSocketBudget {
     private static final MethodHandle DUP =
             LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow("dup"), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
+    /// Connections, also closed ones, may have this fraction of the descriptors as their second ones.
+    private static final int DESCRIPTOR_SHARE = 3;
+
     private final long bytesMax;
+    private final long descriptorLimit;
 
     @GuardedBy("this")
     private long usedBytes;
@@ -43,8 +47,11 @@ final class UnixSocketBudget {
     @GuardedBy("this")
     private final Queue<Socket> closed = new ArrayDeque<>();
 
-    UnixSocketBudget(long bytesMax) {
-        this.bytesMax = bytesMax;
+    /// @param descriptorLimit see [AcceptedSockets#descriptorLimit()]
+    UnixSocketBudget(long bytesMax, long descriptorLimit) {
+        long connectionsMax = Math.min(bytesMax / CONNECTION_BYTES, descriptorLimit / DESCRIPTOR_SHARE);
+        this.bytesMax = connectionsMax * CONNECTION_BYTES;
+        this.descriptorLimit = descriptorLimit;
     }
 
     /// Charges a new connection until it has ended and its replies are gone.
@@ -64,6 +71,10 @@ final class UnixSocketBudget {
         }
         add(CONNECTION_BYTES);
         var duplicate = new Socket(descriptor);
+        if (descriptor >= descriptorLimit) {
+            release(duplicate);
+            return false;
+        }
         channel.closeFuture().addListener(_ -> end(duplicate));
         return true;
     }
@@ -89,8 +100,13 @@ final class UnixSocketBudget {
     private void releaseOrKeep(Socket duplicate) {
         if (SocketBuffers.unreadByPeer(duplicate) > 0) {
             closed.add(duplicate);
-            return;
+        } else {
+            release(duplicate);
         }
+    }
+
+    @GuardedBy("this")
+    private void release(Socket duplicate) {
         add(-CONNECTION_BYTES);
         try {
             duplicate.close();

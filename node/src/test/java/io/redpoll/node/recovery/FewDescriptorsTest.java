@@ -8,10 +8,16 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;
 import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A process that can open only a few files and connections.
@@ -25,10 +31,8 @@ class FewDescriptorsTest {
 
     @Test
     void clientsLeaveEnoughForFiles() throws IOException {
-        var command = new ArrayList<>(List.of("sh", "-c", "ulimit -n " + DESCRIPTORS + "; exec \"$0\" \"$@\""));
-        command.addAll(NodeProgram.COMMAND);
         var idle = new ArrayList<RespClient>();
-        try (var node = new NodeProcess(directory, directory.resolve("node.log"), command, "--appendonly", "yes");
+        try (var node = start(List.of(), "--appendonly", "yes");
                 var peer = new RespClient(node.port)) {
             assertEquals("[$maxclients, $600]", peer.ask("CONFIG GET maxclients"));
             assertEquals(
@@ -48,5 +52,47 @@ class FewDescriptorsTest {
                 client.close();
             }
         }
+    }
+
+    /// With a memory limit, the node keeps a descriptor for each of these clients until it has read its reply.
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void closedClientsOfTheUnixSocketLeaveEnoughForOthers() throws IOException {
+        var address = UnixDomainSocketAddress.of(directory.resolve("s"));
+        var closed = new ArrayList<SocketChannel>();
+        var limit = List.of("-Dredpoll.memory-limit=" + (256 << 20));
+        try (var node = start(limit, "--unixsocket", address.getPath().toString());
+                var observer = new RespClient(node.port)) {
+            for (int i = 0; i < DESCRIPTORS; i++) {
+                closed.add(SocketChannel.open(address));
+                quitWithoutReading(closed.getLast());
+            }
+
+            try (var client = new RespClient(node.port)) {
+                assertEquals("+PONG", client.ask("PING"));
+            }
+            assertEquals("+OK", observer.ask("SAVE"));
+        } finally {
+            for (var client : closed) {
+                client.close();
+            }
+        }
+    }
+
+    /// Returns when the node has replied or refused the client.
+    private static void quitWithoutReading(SocketChannel client) {
+        try {
+            client.write(StandardCharsets.US_ASCII.encode("QUIT\r\n"));
+            client.read(ByteBuffer.allocate(1));
+        } catch (IOException refused) {
+            // The node has closed the socket.
+        }
+    }
+
+    private NodeProcess start(List<String> jvmOptions, String... options) throws IOException {
+        var command = new ArrayList<>(NodeProgram.COMMAND);
+        command.addAll(1, jvmOptions);
+        command.addAll(0, List.of("sh", "-c", "ulimit -n " + DESCRIPTORS + "; exec \"$0\" \"$@\""));
+        return new NodeProcess(directory, directory.resolve("node.log"), command, options);
     }
 }

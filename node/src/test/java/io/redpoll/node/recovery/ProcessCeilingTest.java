@@ -12,16 +12,23 @@ import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The memory ceiling of a process follows `maxmemory`, and includes socket buffers.
@@ -127,6 +134,49 @@ class ProcessCeilingTest {
                 client.close();
             }
         }
+    }
+
+    /// The kernel keeps a closed socket until its client has read the replies, and charges the container for it.
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void containerLimitsClosedSocketsWithUnreadReplies() throws IOException {
+        var clients = new ArrayList<Socket>();
+        try (var node = start("-Dredpoll.memory-limit=" + (256 << 20));
+                var client = new RespClient(node.port)) {
+            clients.add(quitWithoutReading(node));
+            Await.until("the first one is closed", () -> orphans(node.port) == 1);
+            while (clients.size() < 2000) {
+                clients.add(quitWithoutReading(node));
+            }
+            Await.info(client, "commandstats", "cmdstat_quit:calls=2000,");
+            Await.until("all are closed", () -> client.info("connected_clients") == 1);
+
+            long orphans = orphans(node.port);
+
+            assertTrue(orphans < 1500, orphans + " orphans");
+            assertEquals(600 * 7 + 5, clients.getFirst().getInputStream().readAllBytes().length);
+        } finally {
+            for (var socket : clients) {
+                socket.close();
+            }
+        }
+    }
+
+    /// Asks for more replies than the client's receive buffer takes.
+    private static Socket quitWithoutReading(NodeProcess node) throws IOException {
+        var socket = new Socket();
+        socket.setReceiveBufferSize(1);
+        socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.port));
+        socket.getOutputStream().write(("PING\r\n".repeat(600) + "QUIT\r\n").getBytes(StandardCharsets.US_ASCII));
+        return socket;
+    }
+
+    /// Counts the sockets of a local port in the state FIN-WAIT-1.
+    private static long orphans(int port) throws IOException {
+        var row = Pattern.compile("^ *\\d+: \\w+:%04X \\S+ 04 ".formatted(port));
+        return Files.readAllLines(Path.of("/proc/net/tcp")).stream()
+                .filter(row.asPredicate())
+                .count();
     }
 
     private static int httpStatus(int port, String path) throws IOException {

@@ -33,7 +33,7 @@ class UnixSocketBudgetTest {
     private final EventLoopGroup loop = EventLoops.make(1, Thread.ofPlatform().factory());
     private final BlockingQueue<UnixChannel> accepted = new LinkedBlockingQueue<>();
     private final List<SocketChannel> clients = new ArrayList<>();
-    private final UnixSocketBudget budget = new UnixSocketBudget(UnixSocketBudget.CONNECTION_BYTES);
+    private final UnixSocketBudget budget = new UnixSocketBudget(UnixSocketBudget.CONNECTION_BYTES, Long.MAX_VALUE);
 
     @TempDir
     private Path directory;

@@ -16,6 +16,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.KeyUpdateLimit;
+import io.redpoll.proto.net.TcpSocketBudget;
 import io.redpoll.proto.process.MeasuredHeap;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -116,6 +117,7 @@ public final class HttpListener implements AutoCloseable {
     }
 
     private void admit(SocketChannel channel, @Nullable SslContext tls, Handler handler) {
+        TcpSocketBudget.PROCESS.admit(channel);
         if (connections.size() >= limits.connectionsMax() && !makeRoom()) {
             channel.close();
             return;

@@ -19,7 +19,7 @@ final class CommittedMemory implements LongSupplier {
     /// How much running scripts can add to the heap at once. The rest of an unused heap is lent to buffers and to free
     /// space between the data, as long as [MeasuredHeap] keeps the heap from needing it.
     private final long growthBytesMax;
-    private final AtomicLong addedKernelBytes = new AtomicLong();
+    private final AtomicLong kernelBytes = new AtomicLong();
     private long residentHeapBytes;
     private volatile long socketBytes;
     private volatile long lentHeapBytes;
@@ -41,8 +41,7 @@ final class CommittedMemory implements LongSupplier {
         socketBytes = cgroup == null ? 0 : cgroup.read("sock ");
         lentHeapBytes = Math.max(0, heapBytesMax - residentHeapBytes - growthBytesMax);
         return anonymousBytes()
-                + kernelBytes()
-                + addedKernelBytes.get()
+                + kernelBytes.get()
                 + collectorBytes()
                 + socketBytes
                 + Math.clamp(heapBytesMax - residentHeapBytes, 0, growthBytesMax);
@@ -50,7 +49,7 @@ final class CommittedMemory implements LongSupplier {
 
     /// See [MemoryCeiling#addKernelBytes(long)]. Safe for any thread.
     void addKernelBytes(long bytes) {
-        addedKernelBytes.addAndGet(bytes);
+        kernelBytes.addAndGet(bytes);
     }
 
     /// The kernel's socket buffers in the last measurement. Safe for any thread.
@@ -61,12 +60,6 @@ final class CommittedMemory implements LongSupplier {
     /// The part of the heap that the last measurement does not include. Safe for any thread.
     long lentHeapBytes() {
         return lentHeapBytes;
-    }
-
-    /// The kernel's objects for connections count towards the limit, too. No counter tells them from its caches, so
-    /// this is an estimate: they take 1.5 KB for each connection, which is charged twice as much on the heap.
-    private static long kernelBytes() {
-        return HeapBudget.CLIENTS.usedBytes() / 2;
     }
 
     /// A full collection needs memory outside the heap, and no thread can measure the process meanwhile. It took

@@ -20,13 +20,23 @@ final class KernelCounters {
 
     /// Reads the current number after a name, without its unit; 0 if there is no such line.
     long read(String name) {
+        return read(name, "");
+    }
+
+    /// Like [#read(String)], for a line with several fields.
+    long read(String name, String field) {
         var text = "\n" + text() + "\n";
         int line = text.indexOf("\n" + name);
         if (line < 0) {
             return 0;
         }
-        var value = text.substring(line + 1 + name.length(), text.indexOf('\n', line + 1));
-        return Long.parseLong(value.replace("kB", "").strip());
+        var fields = text.substring(line + 1 + name.length(), text.indexOf('\n', line + 1));
+        int start = fields.indexOf(field);
+        if (start < 0) {
+            return 0;
+        }
+        var value = fields.substring(start + field.length()).strip() + " ";
+        return Long.parseLong(value, 0, value.indexOf(' '), 10);
     }
 
     private String text() {
