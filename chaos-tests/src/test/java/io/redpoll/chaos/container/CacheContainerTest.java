@@ -20,7 +20,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /// A cache with a replica and append-only files, each in a container of 512 MiB. Its values change in size, so that the
-/// memory of one size must be reused for the next. `-Dcache.minutes=20` repeats that, with a minute for each size.
+/// memory of one size must be reused for the next. The full tier repeats that for 20 minutes, with a minute for each
+/// size. `-Dcache.minutes` changes the duration; other tiers end a test after 15 minutes.
 @Needs(DOCKER)
 @Rotates
 class CacheContainerTest {
