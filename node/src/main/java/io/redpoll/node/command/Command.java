@@ -301,7 +301,8 @@ public final class Command {
     void enter(int id, Group group) {
         this.id = id;
         this.group = group;
-        this.isAboutData = isRead || isWrite || group == Group.SCRIPTING || group == Group.TRANSACTIONS;
+        boolean isScripting = group == Group.SCRIPTING && !has(Flag.ALLOW_BUSY); // not SCRIPT KILL, for instance
+        this.isAboutData = isRead || isWrite || isScripting || group == Group.TRANSACTIONS;
     }
 
     void hold(List<Command> children) {

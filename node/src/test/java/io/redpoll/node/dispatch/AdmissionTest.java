@@ -149,6 +149,18 @@ class AdmissionTest {
         assertEquals("+OK", client.ask("SET {k} next"), "it goes on as before");
     }
 
+    @Test
+    void scriptsCanBeKilledWhileStrictModeLacksReplicas() {
+        var state = new ServingState(false, TwoNodes.SELF);
+        var client = begin(dispatch(state));
+
+        state.restrict(ServingState.NO_QUORUM);
+
+        assertTrue(client.ask("EVAL \"return 1\" 0").startsWith("-NOREPLICAS "));
+        assertTrue(client.ask("SCRIPT KILL").startsWith("-NOTBUSY "));
+        assertTrue(client.ask("FUNCTION KILL").startsWith("-NOTBUSY "));
+    }
+
     /// The rule begins to apply after the commands were queued.
     @ParameterizedTest
     @EnumSource(Rule.class)
