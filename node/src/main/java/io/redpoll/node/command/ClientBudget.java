@@ -340,11 +340,16 @@ public final class ClientBudget {
         if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES)) {
             closeIfBuffersKeepTooMuch();
         }
-        if (MemoryCeiling.isFilledBySockets()) {
-            resetFullestSockets();
-        }
+        enforceSocketLimit();
         if (sessions.count() > CONNECTIONS_IN_RESERVE_MAX) {
             closeIfHeapIsExhausted();
+        }
+    }
+
+    /// Resets clients if the kernel's buffers for them fill the container. Cheap otherwise.
+    public void enforceSocketLimit() {
+        if (MemoryCeiling.isFilledBySockets()) {
+            resetFullestSockets();
         }
     }
 

@@ -94,8 +94,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
 
     private void refuse(Channel socket) {
         countRefusal();
-        TcpSocketBudget.PROCESS.limitOrphans(socket);
-        socket.unsafe().closeForcibly(); // it has no event loop yet
+        TcpSocketBudget.PROCESS.refuse(socket);
     }
 
     private void displaceOldest() {

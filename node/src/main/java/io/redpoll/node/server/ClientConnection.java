@@ -298,7 +298,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponedBytes += POSTPONED_READ_BYTES + received.readableBytes();
             if (postponedBytes > POSTPONED_BYTES_MAX) {
                 received.release();
-                TcpSocketBudget.PROCESS.close(channel);
+                channel.close();
             } else {
                 postponed.add(() -> channelRead(context, message));
             }
@@ -355,7 +355,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void closeIfPeerHasLeft() {
         if (isHalfClosed && postponed == null && needsOpenInput()) {
             flushDeferred();
-            TcpSocketBudget.PROCESS.close(channel);
+            channel.close();
         }
     }
 
@@ -646,10 +646,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (replies.isEmpty()) {
             leave();
             channel.writeAndFlush(channel.alloc().buffer(0))
-                    .addListener(
-                            successor == null
-                                    ? _ -> TcpSocketBudget.PROCESS.close(channel)
-                                    : _ -> execute(this::detach));
+                    .addListener(successor == null ? _ -> channel.close() : _ -> execute(this::detach));
         }
         if (counted && channel.isActive() && outputBytes() > 0) {
             sessions.add(session); // until it has read its replies, it counts towards all limits
@@ -899,7 +896,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         } else if (!channel.eventLoop().inEventLoop()) {
             return; // each call would queue a task
         }
-        TcpSocketBudget.PROCESS.close(channel);
+        channel.close();
         if (channel.eventLoop().inEventLoop() && !running) {
             session.closing();
             // At once, because the command of another client may need this memory.

@@ -2,6 +2,7 @@ package io.redpoll.node.recovery;
 
 import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,6 +16,7 @@ import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -159,6 +161,38 @@ class ProcessCeilingTest {
             for (var socket : clients) {
                 socket.close();
             }
+        }
+    }
+
+    /// The HTTP port stands for all code that closes a socket without knowing about memory.
+    @Test
+    void openSocketsCloseWithAResetWhileSocketBuffersAreLarge() throws IOException {
+        var stat = Files.writeString(directory.resolve("memory.stat"), "anon 1\nsock 000000000\n");
+        int port = Ports.take();
+        var limit = "-Dredpoll.memory-limit=" + (256 << 20);
+        try (var node = start(List.of("--metrics-port", "" + port), limit, "-Dredpoll.memory-stat=" + stat);
+                var early = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            assertFalse(closesWithReset(node));
+
+            Files.writeString(stat, "anon 1\nsock 040000000\n", StandardOpenOption.WRITE);
+
+            Await.until("sockets are reset", () -> closesWithReset(node));
+            early.shutdownOutput();
+            assertThrows(SocketException.class, () -> early.getInputStream().readAllBytes());
+
+            Files.writeString(stat, "anon 1\nsock 000000000\n", StandardOpenOption.WRITE);
+
+            Await.until("sockets close normally", () -> !closesWithReset(node));
+        }
+    }
+
+    private static boolean closesWithReset(NodeProcess node) throws IOException {
+        try (var socket = new Socket(InetAddress.getLoopbackAddress(), node.port)) {
+            socket.getOutputStream().write("QUIT\r\n".getBytes(StandardCharsets.US_ASCII));
+            socket.getInputStream().readAllBytes();
+            return false;
+        } catch (SocketException reset) {
+            return true;
         }
     }
 

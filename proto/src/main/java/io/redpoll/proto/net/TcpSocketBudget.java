@@ -6,88 +6,121 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.TcpSocketCounts;
+import io.redpoll.proto.time.MonotonicClock;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 
-/// Accounts for the kernel's objects of accepted TCP sockets, which count towards a container's memory limit. Does
-/// nothing without such a limit. Safe for any thread.
+/// Limits the kernel's memory for accepted TCP sockets, which counts towards a container's memory limit. Does nothing
+/// without such a limit. Safe for any thread.
 ///
-/// An open socket is charged to the [MemoryCeiling]. A closed one stays in the kernel as an orphan until the other side
-/// has acknowledged everything, which a client can delay for minutes. So sockets close with a reset while there are too
-/// many orphans.
+/// An open socket is charged to the [MemoryCeiling]. A closed one stays in the kernel as an orphan, with its unsent
+/// bytes, until the other side has acknowledged them. A client can delay that for minutes. So while sockets take too
+/// much memory, all of them close with a reset. They are marked in advance, because Netty closes some by itself.
 public final class TcpSocketBudget {
     public static final TcpSocketBudget PROCESS = new TcpSocketBudget();
 
-    /// Measured on Linux 7.3. An orphan takes 2.5 KB of that.
+    /// Without its buffers. On Linux 7.3, an orphan takes 2.5 KB, and an open socket about 1.5 KB more.
     private static final int SOCKET_BYTES = 4 << 10;
 
     /// They fit into the hundredth of the limit that the ceiling leaves free.
     private static final long ORPHANS_MAX = MemoryCeiling.LIMIT_BYTES / 64 / SOCKET_BYTES;
 
-    /// The kernel is asked once for this many sockets that are accepted or closed.
-    private static final int CHECK_INTERVAL = 32;
+    private static final long BUFFER_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 8;
+
+    /// The orphans are counted once for this many sockets that are accepted or closed.
+    private static final int COUNT_INTERVAL = 32;
+
+    /// Each change takes a system call for every open socket.
+    private static final long RESETTING_NS_MIN = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int NO_LINGER = -1;
 
     @GuardedBy("this")
     private final TcpSocketCounts counts = new TcpSocketCounts();
 
     @GuardedBy("this")
-    private int openCount;
+    private final Set<Channel> open = new HashSet<>();
 
     @GuardedBy("this")
-    private int callsUntilCheck;
+    private int callsUntilCount;
 
     @GuardedBy("this")
-    private boolean hasTooManyOrphans;
+    private boolean isResetting;
+
+    @GuardedBy("this")
+    private long resettingUntilNs;
 
     private TcpSocketBudget() {}
 
-    /// Charges a new socket until it is closed. Also calls [#limitOrphans(Channel)], because Netty closes some sockets
-    /// by itself.
+    /// Charges a new socket until it is closed.
     public void admit(Channel socket) {
         if (MemoryCeiling.LIMIT_BYTES > 0) {
-            add(1);
-            socket.closeFuture().addListener(_ -> add(-1));
-            limitOrphans(socket);
+            add(socket);
+            socket.closeFuture().addListener(_ -> remove(socket));
         }
     }
 
-    /// Makes the socket close with a reset if there are too many orphans now.
-    public void limitOrphans(Channel socket) {
-        if (MemoryCeiling.LIMIT_BYTES > 0 && hasTooManyOrphans()) {
+    /// Closes a new socket that has no event loop yet.
+    public void refuse(Channel socket) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 && check()) {
             resetOnClose(socket);
         }
-    }
-
-    /// Closes a socket, with a reset if the process has no room for another orphan or for its unsent bytes.
-    public void close(Channel socket) {
-        if (MemoryCeiling.isFilledBySockets()) {
-            resetOnClose(socket);
-        } else {
-            limitOrphans(socket);
-        }
-        socket.close();
+        socket.unsafe().closeForcibly();
     }
 
     /// Makes the kernel drop the socket and its unsent bytes when it is closed.
     public static void resetOnClose(Channel socket) {
+        setLinger(socket, 0);
+    }
+
+    private synchronized void add(Channel socket) {
+        open.add(socket);
+        MemoryCeiling.addKernelBytes(SOCKET_BYTES);
+        if (check()) {
+            resetOnClose(socket);
+        }
+    }
+
+    private synchronized void remove(Channel socket) {
+        open.remove(socket);
+        MemoryCeiling.addKernelBytes(-SOCKET_BYTES);
+        check();
+    }
+
+    /// Marks or unmarks the open sockets if necessary, and returns whether they close with a reset.
+    private synchronized boolean check() {
+        long nowNs = MonotonicClock.SYSTEM.nowNs();
+        if (isResetting && nowNs - resettingUntilNs < 0) {
+            return true;
+        }
+        boolean mustReset =
+                MemoryCeiling.isFilledBySockets() || MemoryCeiling.socketBytes() > BUFFER_BYTES_MAX || hasManyOrphans();
+        resettingUntilNs = nowNs + RESETTING_NS_MIN;
+        if (mustReset != isResetting) {
+            isResetting = mustReset;
+            open.forEach(socket -> setLinger(socket, mustReset ? 0 : NO_LINGER));
+        }
+        return mustReset;
+    }
+
+    /// Linux does not count orphans by process. Both counters are upper bounds for ours.
+    @GuardedBy("this")
+    private boolean hasManyOrphans() {
+        if (!isResetting && --callsUntilCount >= 0) {
+            return false;
+        }
+        callsUntilCount = COUNT_INTERVAL;
+        return Math.min(counts.orphans(), counts.inUse() - open.size()) > ORPHANS_MAX;
+    }
+
+    private static void setLinger(Channel socket, int seconds) {
         try {
             if (socket.isOpen()) {
-                socket.config().setOption(ChannelOption.SO_LINGER, 0);
+                socket.config().setOption(ChannelOption.SO_LINGER, seconds);
             }
         } catch (ChannelException closed) {
             // Another thread has closed it meanwhile.
         }
-    }
-
-    private synchronized void add(int sockets) {
-        openCount += sockets;
-        MemoryCeiling.addKernelBytes((long) sockets * SOCKET_BYTES);
-    }
-
-    /// Linux does not count orphans by process. Both counters are upper bounds for ours.
-    private synchronized boolean hasTooManyOrphans() {
-        if (--callsUntilCheck < 0) {
-            callsUntilCheck = CHECK_INTERVAL;
-            hasTooManyOrphans = Math.min(counts.orphans(), counts.inUse() - openCount) > ORPHANS_MAX;
-        }
-        return hasTooManyOrphans;
     }
 }

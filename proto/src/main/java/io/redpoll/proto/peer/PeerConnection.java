@@ -7,6 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.SingleThreadEventLoop;
@@ -29,6 +30,9 @@ public final class PeerConnection {
     /// these bytes, the peer is told to use a new connection for its next calls.
     private static final int UNTRUSTED_BYTES_MAX = 64 << 10;
 
+    /// Limits the replies that the kernel keeps for such a peer. They can count towards a container's memory limit.
+    private static final int UNTRUSTED_SEND_BUFFER_BYTES = 16 << 10;
+
     private final Channel channel;
     private final String host;
     private final PeerUser user;
@@ -48,6 +52,9 @@ public final class PeerConnection {
         this.host = ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
         this.user = user;
         this.refusals = refusals;
+        if (!isTrusted) {
+            channel.config().setOption(ChannelOption.SO_SNDBUF, UNTRUSTED_SEND_BUFFER_BYTES);
+        }
         channel.pipeline().addLast(new BeforeGrpc());
         usage = memory.open(isTrusted, () -> refuse("the memory for peers is used up"));
         channel.pipeline().addLast(new InboundFrames(usage));

@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// The most memory that the process may use, and how much of that is left.
 ///
@@ -19,8 +20,12 @@ public final class MemoryCeiling {
     /// The limit of the container or the systemd unit, as bin/launch found it; 0 if there is none.
     public static final long LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
 
-    private static final CommittedMemory COMMITTED =
-            new CommittedMemory(LIMIT_BYTES, System.getProperty("redpoll.memory-stat"));
+    private static final @Nullable String CGROUP_STAT = System.getProperty("redpoll.memory-stat");
+
+    /// Whether the kernel's socket buffers count towards the limit, as with cgroup v2.
+    public static final boolean COUNTS_SOCKETS = CGROUP_STAT != null;
+
+    private static final CommittedMemory COMMITTED = new CommittedMemory(LIMIT_BYTES, CGROUP_STAT);
 
     public static final MemoryCeiling PROCESS =
             new MemoryCeiling(LIMIT_BYTES, COMMITTED, NativeHeap::trim, MonotonicClock.SYSTEM);
@@ -98,6 +103,11 @@ public final class MemoryCeiling {
     /// Whether the process is short of memory, and the kernel's socket buffers are a large part of it.
     public static boolean isFilledBySockets() {
         return !PROCESS.hasRoom(PROCESS.bytes / 16) && COMMITTED.socketBytes() > PROCESS.bytes / 32;
+    }
+
+    /// The kernel's socket buffers in the last measurement; 0 if they do not count towards the limit.
+    public static long socketBytes() {
+        return COMMITTED.socketBytes();
     }
 
     /// Counts memory that the kernel may take for this process, and that no measurement shows.
