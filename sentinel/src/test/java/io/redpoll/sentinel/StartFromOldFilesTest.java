@@ -203,7 +203,7 @@ class StartFromOldFilesTest {
 
         long aborts = all.countInLog("-failover-abort-no-good-slave");
         all.startNode(master);
-        Await.until("a failover is given up", () -> all.countInLog("-failover-abort-no-good-slave") > aborts);
+        Await.until("a failover is cancelled", () -> all.countInLog("-failover-abort-no-good-slave") > aborts);
         all.startNode(replica);
 
         await(master, "GET key", "$second");
