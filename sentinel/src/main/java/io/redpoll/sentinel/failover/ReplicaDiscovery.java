@@ -307,6 +307,7 @@ final class ReplicaDiscovery {
         // If the replica does not answer now, it stays in the master's INFO, so the next run finds it.
         var status = status(shard, address);
         if (status.isEmpty()
+                || isForeignMaster(shard, status.get())
                 || shard.node(status.get().getNodeId()).filter(address::equals).isPresent()) {
             return;
         }
@@ -319,6 +320,13 @@ final class ReplicaDiscovery {
                     + " is that of a master, or of another master's replica. If that master is gone, use"
                     + " SENTINEL REMOVE; if the replica has moved, SENTINEL RESET");
         }
+    }
+
+    /// The master's INFO may be out of date, so that another node answers at the address of a listed replica.
+    private static boolean isForeignMaster(Shard shard, StatusReply status) {
+        return status.getRole() == Role.LEADER
+                && shard.isUnrelated(status.getShardId())
+                && shard.node(status.getNodeId()).isEmpty();
     }
 
     /// Handles the node that answers at the address of an old one. Its configuration may have made it a second master.
