@@ -102,7 +102,7 @@ class BrokenRulesTest {
     /// A node with an empty directory has a new id and no vote anyway. So this one loses only its journal.
     @Test
     void nodesWithoutAllDataVoteAndLead() {
-        assertFound(880, new Interference() {
+        assertFound(491, new Interference() {
             @Override
             void beforeStart(SimulatedDisk disk) {
                 disk.emptyDamagedFile();
@@ -183,7 +183,7 @@ class BrokenRulesTest {
 
     @Test
     void repliesDoNotWaitForReplicas() {
-        assertFound(28, new Interference() {
+        assertFound(22, new Interference() {
             @Override
             Ack ack(Ack sent) {
                 return sent.toBuilder()
@@ -197,7 +197,7 @@ class BrokenRulesTest {
     /// The record that begins an epoch is the no-op. Elections see the journals as they would be without such records.
     @Test
     void newMastersWriteNoNoOp() {
-        assertFound(213, new Interference() {
+        assertFound(209, new Interference() {
             @Override
             PromiseReply promise(PromiseReply sent, EpochTable history) {
                 long end = sent.getPosition().getOffset();
@@ -229,7 +229,7 @@ class BrokenRulesTest {
     /// A replica of a new master removes all writes of earlier epochs, and not only those that the master lacks.
     @Test
     void replicasTruncateTooFar() {
-        assertFound(45, new Interference() {
+        assertFound(178, new Interference() {
             @Override
             Welcome welcome(Welcome sent, Hello hello) {
                 var history = hello.getHistoryList();
@@ -264,7 +264,7 @@ class BrokenRulesTest {
 
     @Test
     void aDamagedJournalIsCutAtTheDamage() {
-        assertFound(1476, new Interference() {
+        assertFound(1340, new Interference() {
             @Override
             void beforeStart(SimulatedDisk disk) {
                 disk.cutAtDamage();

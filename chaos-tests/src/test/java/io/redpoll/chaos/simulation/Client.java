@@ -137,7 +137,7 @@ final class Client {
                     process,
                     () -> process.run(
                             command,
-                            reply -> machine.send(place, () -> request.end(() -> answered.accept(reply))),
+                            reply -> machine.reply(place, () -> request.end(() -> answered.accept(reply))),
                             isRefused -> machine.send(place, () -> request.fail(isRefused))));
         });
         world.after(world.milliseconds(ANSWER_MS_MAX / 4, ANSWER_MS_MAX), () -> request.fail(false));

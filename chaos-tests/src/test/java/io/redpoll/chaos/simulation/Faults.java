@@ -13,6 +13,10 @@ final class Faults {
     /// The share of runs in which each new leader is cut off at the beginning of its epoch.
     private static final double SHORT_EPOCHS = 0.2;
 
+    /// The probability that such a leader is cut off when it has answered one command. If that is a read, it has shown
+    /// writes of earlier epochs, and no write of its own protects them.
+    private static final double AFTER_FIRST_REPLY = 0.4;
+
     /// The probability that a power failure of all machines damages a file.
     private static final double DAMAGED = 0.3;
 
@@ -59,15 +63,20 @@ final class Faults {
         return powerFailuresInWrites;
     }
 
-    /// Cuts off one leader after the other, each in the first 50 ms of its epoch. Their journals diverge, because
-    /// clients still reach them.
+    /// Cuts off one leader after the other, each in the first 50 ms of its epoch or after its first reply. Their
+    /// journals
+    /// diverge, because clients still reach them.
     private void shortenEpochs() {
         cutOffAlone(anyMachine());
         cluster.onEpoch(leader -> {
             if (world.happens(HEALED)) {
                 network.heal();
             }
-            world.after(world.happens(0.5) ? 0 : world.milliseconds(0, 50), () -> cutOffAlone(leader));
+            if (world.happens(AFTER_FIRST_REPLY)) {
+                leader.afterNextReply(() -> cutOffAlone(leader));
+            } else {
+                world.after(world.happens(0.5) ? 0 : world.milliseconds(0, 50), () -> cutOffAlone(leader));
+            }
         });
     }
 

@@ -42,6 +42,7 @@ final class Machine implements MonotonicClock {
     private boolean isWaiting;
     private @Nullable Long pausedAtNs;
     private Runnable onPowerFailure = () -> {};
+    private Runnable onReply = () -> {};
 
     /// The last cluster map that the node has written to its disk.
     private ClusterMap map = ClusterMap.getDefaultInstance();
@@ -184,6 +185,19 @@ final class Machine implements MonotonicClock {
         if (disk.hasFailed()) {
             onPowerFailure.run();
         }
+    }
+
+    /// Runs a task once, when the node has answered the next command.
+    void afterNextReply(Runnable task) {
+        onReply = task;
+    }
+
+    /// Sends the reply to a command.
+    void reply(int client, Runnable arrival) {
+        send(client, arrival);
+        var task = onReply;
+        onReply = () -> {};
+        task.run();
     }
 
     /// Deletes the data directory, so that the node starts as a new one.
