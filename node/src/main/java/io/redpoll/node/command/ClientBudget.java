@@ -4,6 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.proto.bytes.SwappedBuffer;
+import io.redpoll.proto.net.SocketEviction;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MeasuredHeap;
@@ -340,16 +341,9 @@ public final class ClientBudget {
         if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_BYTES)) {
             closeIfBuffersKeepTooMuch();
         }
-        enforceSocketLimit();
+        SocketEviction.check();
         if (sessions.count() > CONNECTIONS_IN_RESERVE_MAX) {
             closeIfHeapIsExhausted();
-        }
-    }
-
-    /// Resets clients if the kernel's buffers for them fill the container. Cheap otherwise.
-    public void enforceSocketLimit() {
-        if (MemoryCeiling.isFilledBySockets()) {
-            resetFullestSockets();
         }
     }
 
@@ -376,21 +370,6 @@ public final class ClientBudget {
         long bytesMax = limits.clientBuffersMax() / (isExhausted ? 4 : 1);
         if (bufferBytes() > bytesMax || (isExhausted && holders.size() > HOLDERS_IN_MARGIN_MAX)) {
             holders.forEach(this::close);
-        }
-    }
-
-    /// Closes the clients for which the kernel keeps most, until the others take only a small part of the memory.
-    private synchronized void resetFullestSockets() {
-        var holders = holders(session -> session.connection().socketBytes())
-                .sorted(BY_SIZE)
-                .toList();
-        long totalBytes = 0;
-        for (var holder : holders) {
-            totalBytes += holder.bytes();
-            if (totalBytes > MemoryCeiling.PROCESS.bytes() / 32) {
-                holder.session().connection().reset();
-                close(holder);
-            }
         }
     }
 

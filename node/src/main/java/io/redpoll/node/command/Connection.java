@@ -48,16 +48,6 @@ public interface Connection {
     /// Closes at once.
     void close();
 
-    /// Like [#close()], and also drops the bytes that the kernel has not sent yet.
-    default void reset() {
-        close();
-    }
-
-    /// Bytes that the kernel keeps for the socket. Slow.
-    default long socketBytes() {
-        return 0;
-    }
-
     /// Bytes of output that the client has not read yet.
     long outputBytes();
 

@@ -18,7 +18,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.command.SurplusConnections;
 import io.redpoll.node.command.User;
-import io.redpoll.proto.net.TcpSocketBudget;
+import io.redpoll.proto.net.SocketEviction;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
@@ -701,6 +701,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void release() {
         if (counted) {
             counted = false;
+            if (SocketEviction.isEvicted(channel)) {
+                sessions.evicted();
+            }
             sessions.remove(session);
             sessions.budget().charge(-ClientBudget.SESSION_BYTES);
         }
@@ -883,12 +886,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     @Override
-    public void reset() {
-        TcpSocketBudget.resetOnClose(channel);
-        close();
-    }
-
-    @Override
     public void close() {
         if (!isCloseRequested) {
             isCloseRequested = true;
@@ -903,11 +900,6 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             input.release();
             replies.close();
         }
-    }
-
-    @Override
-    public long socketBytes() {
-        return SocketBuffers.bytes(channel);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.redpoll.node.server;
 
 import io.redpoll.node.command.Sessions;
-import io.redpoll.proto.process.MemoryCeiling;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -15,14 +14,6 @@ final class ClientLimitEnforcer {
     /// The node counts as idle if it receives no more than this many bytes in a period. Sentinels and monitoring tools
     /// send less.
     private static final long IDLE_BYTES_MAX = 64 << 10;
-
-    private static final long SOCKET_PERIOD_MS_MIN = 10;
-
-    /// How fast clients on the same machine can fill socket buffers.
-    private static final long SOCKET_BYTES_PER_MS = 4 << 20;
-
-    /// Linux's default limit for a send buffer.
-    private static final long SOCKET_BYTES_MAX = 4 << 20;
 
     private final Sessions sessions;
     private final TlsHandshakes handshakes;
@@ -40,19 +31,6 @@ final class ClientLimitEnforcer {
 
     void start() {
         scheduleLook();
-        if (MemoryCeiling.COUNTS_SOCKETS) {
-            timer.execute(this::checkSockets);
-        }
-    }
-
-    /// The kernel fills receive buffers even while the node is idle, so the period depends on the room that is left.
-    private void checkSockets() {
-        long roomBytes = MemoryCeiling.PROCESS.roomBytes();
-        long nextMs = sessions.count() * SOCKET_BYTES_MAX < roomBytes
-                ? PERIOD_MS
-                : Math.clamp(roomBytes / SOCKET_BYTES_PER_MS, SOCKET_PERIOD_MS_MIN, PERIOD_MS);
-        timer.schedule(this::checkSockets, nextMs, TimeUnit.MILLISECONDS);
-        sessions.budget().enforceSocketLimit();
     }
 
     private void scheduleLook() {

@@ -6,6 +6,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
+import io.redpoll.proto.net.SocketBuffers;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.lang.foreign.FunctionDescriptor;

@@ -81,17 +81,15 @@ class ProcessCeilingTest {
         }
     }
 
-    /// The test writes the kernel's file, so that it also runs without cgroup v2.
     @Test
     void clientsWhoseSocketsFillTheContainerAreReset() throws IOException {
-        var stat = Files.writeString(directory.resolve("memory.stat"), "anon 1\nsock 000000000\n");
-        try (var node = start("-Dredpoll.memory-limit=" + (256 << 20), "-Dredpoll.memory-stat=" + stat);
+        try (var node = startWithCgroupV2();
                 var client = new RespClient(node.port)) {
             client.ask("SETRANGE large 500000 x");
             requestWithoutReading(node, client, 60);
             assertEquals(0, client.info("evicted_clients"));
 
-            Files.writeString(stat, "anon 1\nsock 200000000\n", StandardOpenOption.WRITE);
+            reportSocketBytes(200_000_000);
 
             Await.until("half of the clients are closed", () -> client.info("evicted_clients") >= 30);
             assertThrows(IOException.class, () -> {
@@ -104,13 +102,11 @@ class ProcessCeilingTest {
 
     @Test
     void metricsAreRefusedWhileSocketsFillTheContainer() throws IOException {
-        var stat = Files.writeString(directory.resolve("memory.stat"), "anon 1\nsock 000000000\n");
         int port = Ports.take();
-        var limit = "-Dredpoll.memory-limit=" + (256 << 20);
-        try (var _ = start(List.of("--metrics-port", "" + port), limit, "-Dredpoll.memory-stat=" + stat)) {
+        try (var _ = startWithCgroupV2("--metrics-port", "" + port)) {
             assertEquals(200, httpStatus(port, "/metrics"));
 
-            Files.writeString(stat, "anon 1\nsock 200000000\n", StandardOpenOption.WRITE);
+            reportSocketBytes(200_000_000);
 
             Await.until("metrics are refused", () -> httpStatus(port, "/metrics") == 503);
             assertEquals(200, httpStatus(port, "/health/live"));
@@ -167,20 +163,18 @@ class ProcessCeilingTest {
     /// The HTTP port stands for all code that closes a socket without knowing about memory.
     @Test
     void openSocketsCloseWithAResetWhileSocketBuffersAreLarge() throws IOException {
-        var stat = Files.writeString(directory.resolve("memory.stat"), "anon 1\nsock 000000000\n");
         int port = Ports.take();
-        var limit = "-Dredpoll.memory-limit=" + (256 << 20);
-        try (var node = start(List.of("--metrics-port", "" + port), limit, "-Dredpoll.memory-stat=" + stat);
+        try (var node = startWithCgroupV2("--metrics-port", "" + port);
                 var early = new Socket(InetAddress.getLoopbackAddress(), port)) {
             assertFalse(closesWithReset(node));
 
-            Files.writeString(stat, "anon 1\nsock 040000000\n", StandardOpenOption.WRITE);
+            reportSocketBytes(40_000_000);
 
             Await.until("sockets are reset", () -> closesWithReset(node));
             early.shutdownOutput();
             assertThrows(SocketException.class, () -> early.getInputStream().readAllBytes());
 
-            Files.writeString(stat, "anon 1\nsock 000000000\n", StandardOpenOption.WRITE);
+            reportSocketBytes(0);
 
             Await.until("sockets close normally", () -> !closesWithReset(node));
         }
@@ -221,6 +215,19 @@ class ProcessCeilingTest {
         } finally {
             request.disconnect();
         }
+    }
+
+    /// The test writes the kernel's file, so that it also runs without cgroup v2.
+    private NodeProcess startWithCgroupV2(String... options) throws IOException {
+        var stat = reportSocketBytes(0);
+        return start(List.of(options), "-Dredpoll.memory-limit=" + (256 << 20), "-Dredpoll.memory-stat=" + stat);
+    }
+
+    /// Overwrites the file in place, because the node may read it at any moment.
+    private Path reportSocketBytes(long bytes) throws IOException {
+        var text = "anon 1\nsock %09d\n".formatted(bytes);
+        return Files.writeString(
+                directory.resolve("memory.stat"), text, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
     private NodeProcess start(String... jvmOptions) throws IOException {

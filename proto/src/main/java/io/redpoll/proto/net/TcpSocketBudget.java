@@ -8,6 +8,7 @@ import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.TcpSocketCounts;
 import io.redpoll.proto.time.MonotonicClock;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -17,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 /// An open socket is charged to the [MemoryCeiling]. A closed one stays in the kernel as an orphan, with its unsent
 /// bytes, until the other side has acknowledged them. A client can delay that for minutes. So while sockets take too
 /// much memory, all of them close with a reset. They are marked in advance, because Netty closes some by itself.
+/// [SocketEviction] limits the buffers of open sockets.
 public final class TcpSocketBudget {
     public static final TcpSocketBudget PROCESS = new TcpSocketBudget();
 
@@ -51,6 +53,9 @@ public final class TcpSocketBudget {
     @GuardedBy("this")
     private long resettingUntilNs;
 
+    @GuardedBy("this")
+    private boolean isEvictionStarted;
+
     private TcpSocketBudget() {}
 
     /// Charges a new socket until it is closed.
@@ -70,11 +75,23 @@ public final class TcpSocketBudget {
     }
 
     /// Makes the kernel drop the socket and its unsent bytes when it is closed.
-    public static void resetOnClose(Channel socket) {
+    static void resetOnClose(Channel socket) {
         setLinger(socket, 0);
     }
 
+    synchronized int openCount() {
+        return open.size();
+    }
+
+    synchronized List<Channel> openSockets() {
+        return List.copyOf(open);
+    }
+
     private synchronized void add(Channel socket) {
+        if (MemoryCeiling.COUNTS_SOCKETS && !isEvictionStarted) {
+            isEvictionStarted = true;
+            SocketEviction.start();
+        }
         open.add(socket);
         MemoryCeiling.addKernelBytes(SOCKET_BYTES);
         if (check()) {
@@ -99,7 +116,7 @@ public final class TcpSocketBudget {
         resettingUntilNs = nowNs + RESETTING_NS_MIN;
         if (mustReset != isResetting) {
             isResetting = mustReset;
-            open.forEach(socket -> setLinger(socket, mustReset ? 0 : NO_LINGER));
+            open.forEach(socket -> setLinger(socket, mustReset || SocketEviction.isEvicted(socket) ? 0 : NO_LINGER));
         }
         return mustReset;
     }

@@ -7,13 +7,13 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.SingleThreadEventLoop;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.redpoll.proto.net.RefusalLog;
+import io.redpoll.proto.net.SocketEviction;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -29,9 +29,6 @@ public final class PeerConnection {
     /// gRPC holds for it: messages, the buffers of their fragments, and replies to control frames. After half of
     /// these bytes, the peer is told to use a new connection for its next calls.
     private static final int UNTRUSTED_BYTES_MAX = 64 << 10;
-
-    /// Limits the replies that the kernel keeps for such a peer. They can count towards a container's memory limit.
-    private static final int UNTRUSTED_SEND_BUFFER_BYTES = 16 << 10;
 
     private final Channel channel;
     private final String host;
@@ -52,9 +49,7 @@ public final class PeerConnection {
         this.host = ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
         this.user = user;
         this.refusals = refusals;
-        if (!isTrusted) {
-            channel.config().setOption(ChannelOption.SO_SNDBUF, UNTRUSTED_SEND_BUFFER_BYTES);
-        }
+        SocketEviction.markPeer(channel, isTrusted);
         channel.pipeline().addLast(new BeforeGrpc());
         usage = memory.open(isTrusted, () -> refuse("the memory for peers is used up"));
         channel.pipeline().addLast(new InboundFrames(usage));

@@ -1,4 +1,4 @@
-package io.redpoll.node.server;
+package io.redpoll.proto.net;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -10,7 +10,7 @@ import java.nio.ByteOrder;
 
 /// The buffers that the kernel keeps for a socket. With cgroup v2, they count towards a container's memory limit.
 /// Safe for any thread.
-final class SocketBuffers {
+public final class SocketBuffers {
     /// The numbers are Linux's SOL_SOCKET and SO_MEMINFO. The value is an array of 32-bit counters: see sock_diag(7).
     private static final RawUnixChannelOption MEMORY = new RawUnixChannelOption("SO_MEMINFO", 1, 55, 6 * Integer.BYTES);
 
@@ -35,7 +35,7 @@ final class SocketBuffers {
     }
 
     /// The size of the buffers with bytes that the peer of a Unix socket has not read; 0 if it is not known.
-    static int unreadByPeer(Socket unix) {
+    public static int unreadByPeer(Socket unix) {
         var counters = ByteBuffer.allocate(MEMORY.length()).order(ByteOrder.nativeOrder());
         try {
             unix.getRawOpt(MEMORY.level(), MEMORY.optname(), counters);
