@@ -17,7 +17,8 @@ final class Decimal {
     /// A long double cannot have more digits than this before or after the decimal point.
     private static final int EXPONENT_MAX = 4932;
 
-    private static final int LENGTH_MAX = 256;
+    /// As in Redis. Every sum is shorter.
+    private static final int LENGTH_MAX = 5119;
 
     private Decimal() {}
 
@@ -59,6 +60,9 @@ final class Decimal {
     static BigDecimal parse(String text) {
         if (isInfinite(text)) {
             throw NAN_OR_INFINITY;
+        }
+        if (text.chars().anyMatch(c -> c > 0x7F)) {
+            throw NOT_A_FLOAT; // BigDecimal accepts the digits of all scripts
         }
         try {
             var number = new BigDecimal(text);

@@ -316,6 +316,24 @@ class StringCommandsTest {
     }
 
     @Test
+    void incrbyfloatAcceptsItsLongResults() {
+        transcriptOfOurs("""
+            > INCRBYFLOAT n 1e300
+            < $1%1$s0
+            > INCRBYFLOAT n 1
+            < $1%1$s1
+            """.formatted("0".repeat(299)));
+    }
+
+    @Test
+    void incrbyfloatAcceptsOnlyAsciiDigits() {
+        transcript("""
+            > INCRBYFLOAT n "\\xd9\\xa3"
+            < -ERR value is not a valid float
+            """);
+    }
+
+    @Test
     void incrbyfloat() {
         transcript("""
             > SET n 10.50
