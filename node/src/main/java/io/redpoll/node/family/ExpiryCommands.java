@@ -121,7 +121,7 @@ public final class ExpiryCommands implements Family {
     /// Replies with the seconds, rounded; -1 if the key does not expire, -2 if there is none.
     void ttl(Call call) {
         long at = call.keys().expiresAt(call.at(1));
-        call.reply().integer(at < 0 ? at : (Math.max(0, at - call.nowMs()) + 500) / 1000);
+        call.reply().integer(at < 0 ? at : roundedSeconds(Math.max(0, at - call.nowMs())));
     }
 
     final Command pttl = reads("pttl key", FAST)
@@ -144,7 +144,11 @@ public final class ExpiryCommands implements Family {
     /// Replies with the time, rounded; -1 if the key does not expire, -2 if there is none.
     void expiretime(Call call) {
         long at = call.keys().expiresAt(call.at(1));
-        call.reply().integer(at < 0 ? at : (at + 500) / 1000);
+        call.reply().integer(at < 0 ? at : roundedSeconds(at));
+    }
+
+    private static long roundedSeconds(long ms) {
+        return Long.divideUnsigned(ms + 500, 1000);
     }
 
     final Command pexpiretime = reads("pexpiretime key", FAST)

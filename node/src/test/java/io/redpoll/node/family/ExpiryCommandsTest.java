@@ -49,6 +49,12 @@ class ExpiryCommandsTest {
                 < :4102444800123
                 > EXPIRETIME k
                 < :4102444800
+                > PEXPIREAT k 9223372036854775807
+                < :1
+                > EXPIRETIME k
+                < :9223372036854776
+                > PEXPIREAT k 4102444800123
+                < :1
                 > EXPIRE nothing 100
                 < :0
                 """);
