@@ -23,7 +23,7 @@ final class AofDirectory {
     /// The increments that wait for their base.
     private final List<Manifest.Entry> unlisted = new ArrayList<>();
 
-    private Manifest manifest = Manifest.EMPTY;
+    private volatile Manifest manifest = Manifest.EMPTY;
     private volatile boolean isComplete;
 
     /// @param prefix `appendfilename`
@@ -80,7 +80,8 @@ final class AofDirectory {
         closedBytes.addAndGet(increment.bytes());
     }
 
-    synchronized int incrementCount() {
+    /// Does not wait for the disk.
+    int incrementCount() {
         return manifest.increments().size();
     }
 

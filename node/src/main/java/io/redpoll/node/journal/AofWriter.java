@@ -275,6 +275,11 @@ public final class AofWriter implements AutoCloseable {
         return baselineBytes;
     }
 
+    /// The number of increments in the manifest.
+    public int incrementCount() {
+        return files.incrementCount();
+    }
+
     /// Applies the settings that may change while the process runs: `appendfsync` and the conditions of rewrites.
     public void configure(JournalConfig next) {
         config = next.withDirectory(config.directory());

@@ -30,8 +30,8 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     static final Manifest EMPTY = new Manifest(null, List.of(), List.of());
     static final String TEMPORARY = "temp-";
 
-    /// Room for thousands of files.
-    static final int BYTES_MAX = 1 << 20;
+    /// Room for 15,000 files with the longest names. With the pauses between unfinished rewrites, these take years.
+    static final int BYTES_MAX = 4 << 20;
 
     private static final String HEAD = Annotation.MARK + "manifest ";
     private static final Pattern HEAD_LINE = Pattern.compile(HEAD + "crc=([0-9a-f]{8})\n");

@@ -97,6 +97,7 @@ public final class Rewriter implements AutoCloseable {
         this.clock = clock;
         this.time = time;
         this.lastEndedMs = clock.nowMs();
+        this.beganNs = time.nowNs();
     }
 
     /// Begins a rewrite if the file has grown enough, or if it is not valid without one. After three failures, the next
@@ -125,7 +126,9 @@ public final class Rewriter implements AutoCloseable {
     /// Whether no rewrite should begin now, not even for BGREWRITEAOF. Each unfinished one leaves a file, so a long
     /// series of them would use up the disk's inodes. The pause grows by a second with each of them.
     public boolean mustPause() {
-        int further = unfinished.get() - UNFINISHED_MAX;
+        var writer = recovery.writer();
+        int leftFiles = writer == null ? 0 : writer.incrementCount() - 1; // also those from before a restart
+        int further = Math.max(unfinished.get(), leftFiles) - UNFINISHED_MAX;
         return further > 0 && time.nowNs() - beganNs < TimeUnit.SECONDS.toNanos(further);
     }
 
@@ -150,7 +153,9 @@ public final class Rewriter implements AutoCloseable {
     /// and after each one that fails or is cancelled.
     public void requestNew() {
         isNewWanted = true;
-        request();
+        if (!mustPause()) {
+            request();
+        }
     }
 
     private void rewrite() {

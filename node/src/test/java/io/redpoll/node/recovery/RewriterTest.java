@@ -275,6 +275,34 @@ class RewriterTest {
         }
     }
 
+    @Test
+    void thePauseAfterManyUnfinishedRewritesOutlastsARestart() throws Exception {
+        try (var recovery = recovery();
+                var rewriter = rewriter(recovery)) {
+            recovery.start(_ -> {});
+            disk.failFiles("base");
+            for (int files = 2; files <= 110; files++) {
+                elapsedNs += 60 * MINUTE_NS;
+                attempt(rewriter, recovery);
+                awaitIncrements(files);
+            }
+        }
+        disk.failFiles("");
+
+        try (var recovery = recovery();
+                var rewriter = rewriter(recovery)) {
+            recovery.start(_ -> {});
+            rewriter.requestNew();
+            assertTrue(rewriter.mustPause());
+            assertEquals(0, rewriter.count());
+
+            elapsedNs += MINUTE_NS;
+            rewriter.requestIfDue();
+            Await.until("the files are replaced", () -> rewriter.count() == 1);
+            assertFalse(rewriter.mustPause());
+        }
+    }
+
     /// Appends a record, and returns its end when it is in the file.
     private long write() {
         var payload = Slice.of("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n");
