@@ -319,7 +319,7 @@ final class GrpcLink implements MasterLink, Follower.Transport {
                 follower.disconnect();
                 onRedisServer.accept(GrpcLink.this);
             } else if (up == null && PeerErrors.isNotOffered(broken)) {
-                openStream(peers.to(leader.host(), leader.port()));
+                openStream(peers.forData(leader.host(), leader.port()));
             } else if (PeerErrors.isMisconfigured(broken)) {
                 follower.retryLater(reason);
             } else {

@@ -33,6 +33,7 @@ public final class FileDescriptors {
             throw new ChannelException("Too many open files");
         }
         socket.config().setOption(ChannelOption.SO_LINGER, 0);
+        SocketEviction.watchOutgoing(socket);
         return socket;
     }
 }

@@ -7,11 +7,15 @@ import io.redpoll.proto.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Resets the open TCP sockets with the fullest buffers, while these [fill the
-/// container][MemoryCeiling#isFilledBySockets()]. It covers all ports, of nodes and of sentinels. Safe for any thread.
+/// container][MemoryCeiling#isFilledBySockets()]. It covers all ports, and outgoing connections to peers. Safe for any
+/// thread.
 public final class SocketEviction {
     private static final Logger LOG = Logger.getLogger(SocketEviction.class.getName());
 
@@ -36,20 +40,37 @@ public final class SocketEviction {
     /// Linux's default limit for a send buffer.
     private static final long SOCKET_BYTES_MAX = 4 << 20;
 
+    private static final Set<Channel> SOCKETS = ConcurrentHashMap.newKeySet();
+    private static final AtomicBoolean IS_STARTED = new AtomicBoolean();
+
     private record Holder(Channel socket, long bytes) {}
 
     private SocketEviction() {}
 
-    /// Starts a thread that checks the buffers, because the kernel also fills them while the process is idle.
-    static void start() {
-        Thread.ofPlatform().name("socket-eviction").daemon().start(SocketEviction::run);
+    /// Makes a socket a candidate until it is closed. The first call starts a thread that checks the buffers, because
+    /// the kernel also fills them while the process is idle.
+    static void watch(Channel socket) {
+        if (!MemoryCeiling.COUNTS_SOCKETS) {
+            return;
+        }
+        SOCKETS.add(socket);
+        socket.closeFuture().addListener(_ -> SOCKETS.remove(socket));
+        if (!IS_STARTED.getAndSet(true)) {
+            Thread.ofPlatform().name("socket-eviction").daemon().start(SocketEviction::run);
+        }
+    }
+
+    /// Like [#watch], for a connection that this process opens to a peer.
+    static void watchOutgoing(Channel socket) {
+        markPeer(socket, true);
+        watch(socket);
     }
 
     private static void run() {
         try {
             while (true) {
                 long roomBytes = MemoryCeiling.PROCESS.roomBytes();
-                boolean canFill = TcpSocketBudget.PROCESS.openCount() * SOCKET_BYTES_MAX >= roomBytes;
+                boolean canFill = SOCKETS.size() * SOCKET_BYTES_MAX >= roomBytes;
                 long fillMs = canFill ? roomBytes / FILLED_BYTES_PER_MS : PERIOD_MS_MAX;
                 Thread.sleep(Math.clamp(fillMs, PERIOD_MS_MIN, PERIOD_MS_MAX));
                 check();
@@ -85,7 +106,7 @@ public final class SocketEviction {
     private static synchronized void evict() {
         var clients = new ArrayList<Holder>();
         var peers = new ArrayList<Holder>();
-        for (var socket : TcpSocketBudget.PROCESS.openSockets()) {
+        for (var socket : SOCKETS) {
             long bytes = isEvicted(socket) ? 0 : SocketBuffers.bytes(socket);
             if (bytes > 0) {
                 (socket.hasAttr(TRUSTED) ? peers : clients).add(new Holder(socket, bytes));

@@ -8,7 +8,6 @@ import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.TcpSocketCounts;
 import io.redpoll.proto.time.MonotonicClock;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -53,15 +52,13 @@ public final class TcpSocketBudget {
     @GuardedBy("this")
     private long resettingUntilNs;
 
-    @GuardedBy("this")
-    private boolean isEvictionStarted;
-
     private TcpSocketBudget() {}
 
     /// Charges a new socket until it is closed.
     public void admit(Channel socket) {
         if (MemoryCeiling.LIMIT_BYTES > 0) {
             add(socket);
+            SocketEviction.watch(socket);
             socket.closeFuture().addListener(_ -> remove(socket));
         }
     }
@@ -79,19 +76,7 @@ public final class TcpSocketBudget {
         setLinger(socket, 0);
     }
 
-    synchronized int openCount() {
-        return open.size();
-    }
-
-    synchronized List<Channel> openSockets() {
-        return List.copyOf(open);
-    }
-
     private synchronized void add(Channel socket) {
-        if (MemoryCeiling.COUNTS_SOCKETS && !isEvictionStarted) {
-            isEvictionStarted = true;
-            SocketEviction.start();
-        }
         open.add(socket);
         MemoryCeiling.addKernelBytes(SOCKET_BYTES);
         if (check()) {

@@ -15,6 +15,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -25,6 +26,7 @@ import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -41,6 +43,9 @@ public final class PeerChannels {
 
     /// gRPC keeps the requests of a call for a retry until the first reply, in objects that are far larger than they.
     private static final int RETRY_BYTES_MAX = 4 << 10;
+
+    /// Linux doubles this to its usual first size, and then keeps it. Otherwise each server could make it megabytes.
+    private static final int RECEIVE_BUFFER_BYTES = 64 << 10;
 
     private final boolean isBounded;
     private final Supplier<PeerLogin> login;
@@ -110,6 +115,14 @@ public final class PeerChannels {
 
     /// A builder for a channel to a port for clients. The caller must not change its channel type.
     public NettyChannelBuilder to(String host, int port) {
+        var builder = forData(host, port);
+        return isBounded && MemoryCeiling.COUNTS_SOCKETS
+                ? builder.withOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
+                : builder;
+    }
+
+    /// Like [#to(String, int)], for a channel that receives a master's data. The kernel may enlarge its buffer.
+    public NettyChannelBuilder forData(String host, int port) {
         return builder(host, port, PeerServer.UPGRADE_REQUEST);
     }
 
@@ -118,7 +131,7 @@ public final class PeerChannels {
         return PeerLoops.SHARED.next();
     }
 
-    /// Like [#to(String, int)], for a channel that carries only the replication stream.
+    /// Like [#forData], for a channel that carries only the replication stream.
     public NettyChannelBuilder forReplication(String host, int port) {
         return builder(host, port, PeerServer.REPLICATION_REQUEST);
     }
