@@ -2,7 +2,6 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.process.MemoryCeiling;
 import java.util.function.LongConsumer;
 
 /// For defragmentation, moves the parts of a value that are stored outside its key's record: members and their tables,
@@ -12,9 +11,8 @@ final class ValueMover {
     /// How many blocks to check in one step.
     static final int STEP = 256;
 
-    /// The most chunks of a list that are moved. Each step must iterate from the head, so further chunks would take too
-    /// long. At the memory limit, they move nevertheless, in steps that double.
-    private static final int CHUNKS_MAX = 16_384;
+    /// Each step in a list must iterate from its head, so it checks at least one chunk for this many that it skips.
+    private static final int SKIPPED_PER_CHECKED = 64;
 
     private final BlockMover mover;
     private final SegmentedHashTable segments;
@@ -80,8 +78,7 @@ final class ValueMover {
 
     private long chain(long home, int from) {
         chunks.open(home, 0, 0);
-        int next = chunks.move(mover, from, from < CHUNKS_MAX ? STEP : from);
-        return next < CHUNKS_MAX || MemoryCeiling.isAtLimitWith(0) ? next : 0;
+        return chunks.move(mover, from, Math.max(STEP, from / SKIPPED_PER_CHECKED));
     }
 
     private long stream(long root, long position) {

@@ -131,6 +131,34 @@ class DefragmenterTest {
     }
 
     @Test
+    void theEndOfALongListMovesTogether() {
+        try (var store = new TestStore(slab)) {
+            var elements = new ArrayList<String>();
+            var wholeChunk = "x".repeat(4_200);
+            while (elements.size() < 17_000) {
+                push(store, elements, wholeChunk);
+            }
+            var larger = "y".repeat(20_000);
+            for (int i = 0; i < 5_000; i++) {
+                store.set(key(i), larger);
+                if (i % 50 == 0) {
+                    push(store, elements, larger);
+                }
+            }
+            for (int i = 0; i < 5_000; i++) {
+                store.delete(key(i));
+            }
+            store.access.releaseCachedBlocks();
+            assertTrue(slab.reserved() > 2 * slab.usedExactly(), "sparse at first: " + slab.reserved());
+
+            run(defragmenter(store));
+
+            long allowed = slab.usedExactly() * 13 / 10;
+            assertTrue(slab.reserved() < allowed, slab.reserved() + " held for " + slab.usedExactly());
+        }
+    }
+
+    @Test
     @Rotates
     void largeCollectionsMoveWhileTheyChange() throws Exception {
         var random = new SplittableRandom(Seed.get());
