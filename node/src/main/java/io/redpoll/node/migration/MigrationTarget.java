@@ -64,6 +64,7 @@ final class MigrationTarget implements AutoCloseable {
             throws IOException {
         var socket = new OutgoingSocket();
         try {
+            socket.limitReceiveBuffer();
             socket.setTcpNoDelay(true);
             socket.setKeepAlive(true);
             socket.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.unix.UnixChannel;
 import io.redpoll.proto.net.FileDescriptors;
+import io.redpoll.proto.net.SocketEviction;
 import io.redpoll.proto.net.TcpSocketBudget;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
@@ -72,6 +73,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
             refuse(socket);
         } else {
             queued.charge(QUEUED_BYTES); // even if clients have used up the share, because it may be a peer
+            SocketEviction.watch(socket);
             context.fireChannelRead(socket);
         }
     }

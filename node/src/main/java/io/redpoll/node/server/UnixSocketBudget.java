@@ -1,17 +1,13 @@
 package io.redpoll.node.server;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
 import io.redpoll.proto.net.SocketBuffers;
+import io.redpoll.proto.net.SocketDuplicate;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.invoke.MethodHandle;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
@@ -30,10 +26,6 @@ final class UnixSocketBudget {
 
     /// How many closed connections are checked for each new one.
     private static final int CHECKS_MAX = 8;
-
-    private static final Linker LINKER = Linker.nativeLinker();
-    private static final MethodHandle DUP =
-            LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow("dup"), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
     /// Connections, also closed ones, may have this fraction of the descriptors as their second ones.
     private static final int DESCRIPTOR_SHARE = 3;
@@ -66,26 +58,17 @@ final class UnixSocketBudget {
             return false;
         }
         channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
-        int descriptor = duplicate(channel.fd().intValue());
-        if (descriptor < 0) {
+        var duplicate = SocketDuplicate.of(channel);
+        if (duplicate == null) {
             return false;
         }
         add(CONNECTION_BYTES);
-        var duplicate = new Socket(descriptor);
-        if (descriptor >= descriptorLimit) {
+        if (duplicate.intValue() >= descriptorLimit) {
             release(duplicate);
             return false;
         }
         channel.closeFuture().addListener(_ -> end(duplicate));
         return true;
-    }
-
-    private static int duplicate(int descriptor) {
-        try {
-            return (int) DUP.invokeExact(descriptor);
-        } catch (Throwable failed) {
-            throw new IllegalStateException("dup cannot be called", failed);
-        }
     }
 
     private synchronized void end(Socket duplicate) {
@@ -109,11 +92,7 @@ final class UnixSocketBudget {
     @GuardedBy("this")
     private void release(Socket duplicate) {
         add(-CONNECTION_BYTES);
-        try {
-            duplicate.close();
-        } catch (IOException failed) {
-            // Linux frees the descriptor anyway.
-        }
+        SocketDuplicate.close(duplicate);
     }
 
     @GuardedBy("this")

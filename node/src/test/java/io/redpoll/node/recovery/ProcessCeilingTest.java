@@ -37,6 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Needs(PROCESS)
 @Rotates
 class ProcessCeilingTest {
+    // Linux's numbers for the states of a TCP socket.
+    private static final int ESTABLISHED = 1;
+    private static final int FIN_WAIT_1 = 4;
+
     private final List<RespClient> slowClients = new ArrayList<>();
 
     @TempDir
@@ -100,6 +104,34 @@ class ProcessCeilingTest {
         }
     }
 
+    /// ACL LOAD keeps the only event loop, because it waits for the end of a pipe.
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void fullSocketsAreResetWhileTheirEventLoopIsBusy() throws Exception {
+        var users = Files.createFile(directory.resolve("users.acl"));
+        try (var node = startWithCgroupV2("--io-threads", "1", "--aclfile", users.toString());
+                var client = new RespClient(node.port)) {
+            Files.delete(users);
+            assertEquals(
+                    0, new ProcessBuilder("mkfifo", users.toString()).start().waitFor());
+            client.send("ACL LOAD");
+            try (var _ = Files.newOutputStream(users)) {
+                var unfinished = ("*1\r\n$90000\r\n" + "x".repeat(60_000)).getBytes(StandardCharsets.US_ASCII);
+                while (slowClients.size() < 200) {
+                    slowClients.add(new RespClient(node.port));
+                    slowClients.getLast().sendRaw(unfinished);
+                }
+
+                reportSocketBytes(200_000_000);
+
+                Await.until("a third of the clients are reset", () -> sockets(node.port, ESTABLISHED) < 134);
+            }
+
+            assertEquals("+OK", client.read());
+            Await.until("the event loop closes them", () -> client.info("evicted_clients") > 66);
+        }
+    }
+
     @Test
     void metricsAreRefusedWhileSocketsFillTheContainer() throws IOException {
         int port = Ports.take();
@@ -142,14 +174,14 @@ class ProcessCeilingTest {
         try (var node = start("-Dredpoll.memory-limit=" + (256 << 20));
                 var client = new RespClient(node.port)) {
             clients.add(quitWithoutReading(node));
-            Await.until("the first one is closed", () -> orphans(node.port) == 1);
+            Await.until("the first one is closed", () -> sockets(node.port, FIN_WAIT_1) == 1);
             while (clients.size() < 2000) {
                 clients.add(quitWithoutReading(node));
             }
             Await.info(client, "commandstats", "cmdstat_quit:calls=2000,");
             Await.until("all are closed", () -> client.info("connected_clients") == 1);
 
-            long orphans = orphans(node.port);
+            long orphans = sockets(node.port, FIN_WAIT_1);
 
             assertTrue(orphans < 1500, orphans + " orphans");
             assertEquals(600 * 7 + 5, clients.getFirst().getInputStream().readAllBytes().length);
@@ -199,9 +231,9 @@ class ProcessCeilingTest {
         return socket;
     }
 
-    /// Counts the sockets of a local port in the state FIN-WAIT-1.
-    private static long orphans(int port) throws IOException {
-        var row = Pattern.compile("^ *\\d+: \\w+:%04X \\S+ 04 ".formatted(port));
+    /// Counts the sockets of a local port that are in a state.
+    private static long sockets(int port, int state) throws IOException {
+        var row = Pattern.compile("^ *\\d+: \\w+:%04X \\S+ %02X ".formatted(port, state));
         return Files.readAllLines(Path.of("/proc/net/tcp")).stream()
                 .filter(row.asPredicate())
                 .count();

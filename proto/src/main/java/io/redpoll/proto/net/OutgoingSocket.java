@@ -25,6 +25,8 @@ public final class OutgoingSocket extends Socket {
     /// The heap is checked whenever the records grow by this much, because a check may collect garbage.
     private static final int RECORD_STEP_BYTES = 2 << 10;
 
+    private static final int SMALL_BUFFER_BYTES = 16 << 10;
+
     private final OutgoingCharge charge = new OutgoingCharge();
     private volatile boolean isInHandshake;
     private volatile boolean isEncrypted;
@@ -47,6 +49,17 @@ public final class OutgoingSocket extends Socket {
     public void connect(SocketAddress address, int timeoutMs) throws IOException {
         setSoLinger(true, 0);
         super.connect(address, timeoutMs);
+    }
+
+    /// Keeps the kernel from enlarging the receive buffer to megabytes, which count towards a container's memory
+    /// limit. Call it before connecting, if the server has only short replies to send.
+    public void limitReceiveBuffer() throws IOException {
+        setReceiveBufferSize(SMALL_BUFFER_BYTES);
+    }
+
+    /// Like [#limitReceiveBuffer()], for short requests.
+    public void limitSendBuffer() throws IOException {
+        setSendBufferSize(SMALL_BUFFER_BYTES);
     }
 
     /// The streams of the connected socket, without TLS.

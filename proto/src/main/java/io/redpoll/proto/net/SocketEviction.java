@@ -2,8 +2,10 @@ package io.redpoll.proto.net;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.util.AttributeKey;
 import io.redpoll.proto.process.MemoryCeiling;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -14,8 +16,8 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// Resets the open TCP sockets with the fullest buffers, while these [fill the
-/// container][MemoryCeiling#isFilledBySockets()]. It covers all ports, and outgoing connections to peers. Safe for any
-/// thread.
+/// container][MemoryCeiling#isFilledBySockets()]. It covers the ports for clients, and outgoing connections to
+/// peers. Safe for any thread.
 public final class SocketEviction {
     private static final Logger LOG = Logger.getLogger(SocketEviction.class.getName());
 
@@ -40,21 +42,21 @@ public final class SocketEviction {
     /// Linux's default limit for a send buffer.
     private static final long SOCKET_BYTES_MAX = 4 << 20;
 
-    private static final Set<Channel> SOCKETS = ConcurrentHashMap.newKeySet();
+    private static final Set<EpollSocketChannel> SOCKETS = ConcurrentHashMap.newKeySet();
     private static final AtomicBoolean IS_STARTED = new AtomicBoolean();
 
-    private record Holder(Channel socket, long bytes) {}
+    private record Holder(EpollSocketChannel socket, long bytes) {}
 
     private SocketEviction() {}
 
-    /// Makes a socket a candidate until it is closed. The first call starts a thread that checks the buffers, because
-    /// the kernel also fills them while the process is idle.
-    static void watch(Channel socket) {
-        if (!MemoryCeiling.COUNTS_SOCKETS) {
+    /// Makes a TCP socket a candidate until it is closed. It needs no event loop yet. The first call starts a thread
+    /// that checks the buffers, because the kernel also fills them while the process is idle.
+    public static void watch(Channel socket) {
+        if (!MemoryCeiling.COUNTS_SOCKETS || !(socket instanceof EpollSocketChannel tcp)) {
             return;
         }
-        SOCKETS.add(socket);
-        socket.closeFuture().addListener(_ -> SOCKETS.remove(socket));
+        SOCKETS.add(tcp);
+        socket.closeFuture().addListener(_ -> SOCKETS.remove(tcp));
         if (!IS_STARTED.getAndSet(true)) {
             Thread.ofPlatform().name("socket-eviction").daemon().start(SocketEviction::run);
         }
@@ -133,11 +135,28 @@ public final class SocketEviction {
         return count;
     }
 
-    /// Bypasses the handlers of TLS and HTTP/2, which would wait for their last messages to be sent.
-    private static void reset(Channel socket) {
+    private static void reset(EpollSocketChannel socket) {
         socket.attr(EVICTED).set(true);
         TcpSocketBudget.resetOnClose(socket);
-        var first = socket.pipeline().firstContext();
-        (first == null ? socket : first).close();
+        disconnect(socket);
+        if (socket.isRegistered()) {
+            // Bypasses the handlers of TLS and HTTP/2, which would wait for their last messages to be sent.
+            var first = socket.pipeline().firstContext();
+            (first == null ? socket : first).close();
+        }
+    }
+
+    /// Frees the buffers at once, even if the socket's event loop is busy. That loop sees a reset by the other side.
+    private static void disconnect(EpollSocketChannel socket) {
+        var duplicate = SocketDuplicate.of(socket);
+        if (duplicate != null) {
+            try {
+                duplicate.disconnect();
+            } catch (IOException failed) {
+                // The buffers stay until the event loop closes the socket.
+            } finally {
+                SocketDuplicate.close(duplicate);
+            }
+        }
     }
 }

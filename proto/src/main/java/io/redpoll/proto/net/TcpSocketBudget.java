@@ -58,7 +58,6 @@ public final class TcpSocketBudget {
     public void admit(Channel socket) {
         if (MemoryCeiling.LIMIT_BYTES > 0) {
             add(socket);
-            SocketEviction.watch(socket);
             socket.closeFuture().addListener(_ -> remove(socket));
         }
     }

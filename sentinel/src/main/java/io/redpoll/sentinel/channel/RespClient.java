@@ -27,9 +27,6 @@ public final class RespClient implements AutoCloseable {
     /// Small, because a sentinel has two of these connections to each node.
     private static final int BUFFER_BYTES = 1 << 10;
 
-    /// The kernel would otherwise enlarge each buffer to megabytes, which count towards a container's memory limit.
-    private static final int SOCKET_BUFFER_BYTES = 16 << 10;
-
     private final OutgoingSocket.Streams streams;
     private final InputStream in;
 
@@ -39,8 +36,8 @@ public final class RespClient implements AutoCloseable {
     public RespClient(String host, int port, TlsContext tls, int timeoutMs) throws IOException {
         var connected = new OutgoingSocket();
         try {
-            connected.setReceiveBufferSize(SOCKET_BUFFER_BYTES);
-            connected.setSendBufferSize(SOCKET_BUFFER_BYTES);
+            connected.limitReceiveBuffer();
+            connected.limitSendBuffer();
             connected.connect(HostLookups.MEMBERS.resolve(host, port, timeoutMs), timeoutMs);
             connected.setSoTimeout(timeoutMs);
             connected.setTcpNoDelay(true);
