@@ -5,6 +5,7 @@ import static io.redpoll.node.command.CommandException.NOT_A_FLOAT;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.proto.bytes.Doubles;
 import io.redpoll.proto.bytes.Slice;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -14,8 +15,10 @@ import java.math.RoundingMode;
 final class Decimal {
     private static final int PLACES_MAX = 17;
 
-    /// A long double cannot have more digits than this before or after the decimal point.
-    private static final int EXPONENT_MAX = 4932;
+    /// The range of a long double on x86, apart from 0. Smaller numbers round to 0, which Redis refuses.
+    private static final BigDecimal MAGNITUDE_MIN = new BigDecimal("1.8226e-4951");
+
+    private static final BigDecimal MAGNITUDE_MAX = new BigDecimal("1.189731495357231765e4932");
 
     /// As in Redis. Every sum is shorter.
     private static final int LENGTH_MAX = 5119;
@@ -42,7 +45,7 @@ final class Decimal {
     /// Like [#sum(String, String)], of numbers that were parsed before.
     static String sum(BigDecimal left, BigDecimal right) {
         var sum = left.add(right).setScale(PLACES_MAX, RoundingMode.HALF_EVEN).stripTrailingZeros();
-        if (sum.precision() - sum.scale() > EXPONENT_MAX) {
+        if (sum.abs().compareTo(MAGNITUDE_MAX) > 0) {
             throw NAN_OR_INFINITY;
         }
         return sum.signum() == 0 ? "0" : sum.toPlainString();
@@ -64,13 +67,21 @@ final class Decimal {
         if (text.chars().anyMatch(c -> c > 0x7F)) {
             throw NOT_A_FLOAT; // BigDecimal accepts the digits of all scripts
         }
+        var number = ofAnySize(text);
+        if (number.signum() == 0) {
+            return BigDecimal.ZERO; // its exponent must not size the sum
+        }
+        if (number.abs().compareTo(MAGNITUDE_MAX) > 0 || number.abs().compareTo(MAGNITUDE_MIN) < 0) {
+            throw NOT_A_FLOAT;
+        }
+        return number;
+    }
+
+    /// A hexadecimal number has only the precision of a double.
+    private static BigDecimal ofAnySize(String text) {
         try {
-            var number = new BigDecimal(text);
-            long magnitude = (long) number.precision() - number.scale();
-            if (magnitude > EXPONENT_MAX || magnitude < -EXPONENT_MAX) {
-                throw NOT_A_FLOAT;
-            }
-            return number;
+            double hexadecimal = Doubles.parseHexadecimal(text);
+            return Double.isFinite(hexadecimal) ? new BigDecimal(hexadecimal) : new BigDecimal(text);
         } catch (NumberFormatException e) {
             throw NOT_A_FLOAT;
         }

@@ -7,6 +7,7 @@ import static io.redpoll.node.command.CommandException.TIMEOUT_OUT_OF_RANGE;
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.proto.bytes.Doubles;
 import java.util.regex.Pattern;
 
 /// The timeout of a blocking command.
@@ -14,7 +15,6 @@ final class Timeout {
     private static final int LENGTH_MAX = 256;
 
     private static final Pattern DECIMAL = Pattern.compile("[-+]?([0-9]+\\.?[0-9]*|\\.[0-9]+)(e[-+]?[0-9]+)?");
-    private static final Pattern HEXADECIMAL = Pattern.compile("[-+]?0x[0-9a-f]+(\\.[0-9a-f]*)?(p[-+]?[0-9]+)?");
     private static final Pattern INFINITE = Pattern.compile("[-+]?inf(inity)?");
 
     private Timeout() {}
@@ -42,12 +42,13 @@ final class Timeout {
         if (DECIMAL.matcher(lower).matches()) {
             return Double.parseDouble(lower);
         }
-        if (HEXADECIMAL.matcher(lower).matches()) {
-            return Double.parseDouble(lower.contains("p") ? lower : lower + "p0");
-        }
         if (INFINITE.matcher(lower).matches()) {
             return lower.startsWith("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
         }
-        throw TIMEOUT_NOT_A_FLOAT;
+        double hexadecimal = Doubles.parseHexadecimal(lower);
+        if (Double.isNaN(hexadecimal)) {
+            throw TIMEOUT_NOT_A_FLOAT;
+        }
+        return hexadecimal;
     }
 }

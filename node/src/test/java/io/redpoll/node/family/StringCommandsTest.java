@@ -326,6 +326,38 @@ class StringCommandsTest {
     }
 
     @Test
+    void incrbyfloatAcceptsHexadecimalNumbersAndAnyZero() {
+        transcript("""
+            > INCRBYFLOAT n 0x10
+            < $16
+            > INCRBYFLOAT n 0x.8p-1
+            < $16.25
+            > INCRBYFLOAT n 0e999999999
+            < $16.25
+            > INCRBYFLOAT n 0x
+            < -ERR value is not a valid float
+            """);
+    }
+
+    @Test
+    void incrbyfloatHasTheRangeOfALongDouble() {
+        transcriptOfOurs("""
+            > INCRBYFLOAT n 1e-4940
+            < $0
+            > INCRBYFLOAT n 1e-4951
+            < -ERR value is not a valid float
+            > INCRBYFLOAT n 2e4932
+            < -ERR value is not a valid float
+            > SET n 1e4932
+            < +OK
+            > INCRBYFLOAT n 1e4932
+            < -ERR increment would produce NaN or Infinity
+            > INCRBYFLOAT n -1e4932
+            < $0
+            """);
+    }
+
+    @Test
     void incrbyfloatAcceptsOnlyAsciiDigits() {
         transcript("""
             > INCRBYFLOAT n "\\xd9\\xa3"

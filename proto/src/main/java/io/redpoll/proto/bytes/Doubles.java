@@ -44,7 +44,7 @@ public final class Doubles {
     private static final int TEXT_MAX = 512;
     private static final Pattern DECIMAL = Pattern.compile("[+-]?(\\d+\\.?\\d*|\\.\\d+)([eE][+-]?\\d+)?");
     private static final Pattern HEXADECIMAL =
-            Pattern.compile("([+-]?0[xX](?:[0-9a-fA-F]+\\.?[0-9a-fA-F]*|\\.[0-9a-fA-F]+))([pP][+-]?\\d+)?");
+            Pattern.compile("([+-]?0[xX](?:[0-9a-fA-F]++\\.?[0-9a-fA-F]*|\\.[0-9a-fA-F]+))([pP][+-]?\\d+)?");
     private static final Pattern INFINITY = Pattern.compile("([+-]?)(?i:inf|infinity)");
 
     private Doubles() {}
@@ -70,6 +70,12 @@ public final class Doubles {
         return Double.isNaN(quick) ? parseText(text(address + blanks, length - blanks), true) : quick;
     }
 
+    /// Parses a number such as `0x1.8p4`, whose exponent is optional; NaN for any other text.
+    public static double parseHexadecimal(String text) {
+        var number = HEXADECIMAL.matcher(text);
+        return number.matches() ? Double.parseDouble(number.group(2) == null ? text + "p0" : text) : Double.NaN;
+    }
+
     private static boolean isBlank(int value) {
         return value == ' ' || (value >= '\t' && value <= '\r');
     }
@@ -88,15 +94,7 @@ public final class Doubles {
         if (infinity.matches()) {
             return infinity.group(1).equals("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
         }
-        double value;
-        var hexadecimal = HEXADECIMAL.matcher(text);
-        if (hexadecimal.matches()) {
-            value = Double.parseDouble(hexadecimal.group(2) == null ? text + "p0" : text);
-        } else if (DECIMAL.matcher(text).matches()) {
-            value = Double.parseDouble(text);
-        } else {
-            return Double.NaN;
-        }
+        double value = DECIMAL.matcher(text).matches() ? Double.parseDouble(text) : parseHexadecimal(text);
         boolean fits = !Double.isInfinite(value) && (value != 0 || isZero(text));
         return fits || takesAnySize ? value : Double.NaN;
     }
