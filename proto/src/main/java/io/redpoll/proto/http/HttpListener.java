@@ -16,6 +16,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.redpoll.proto.net.HandshakeLimit;
 import io.redpoll.proto.net.JdkSslHandler;
 import io.redpoll.proto.net.KeyUpdateLimit;
+import io.redpoll.proto.net.SocketBuffers;
 import io.redpoll.proto.net.TcpSocketBudget;
 import io.redpoll.proto.process.MeasuredHeap;
 import java.io.IOException;
@@ -46,9 +47,6 @@ public final class HttpListener implements AutoCloseable {
 
     /// How much is read from one connection before the others. With TLS, each 23 bytes may be a record to decrypt.
     private static final int TURN_BYTES = 4 << 10;
-
-    /// Otherwise the kernel may enlarge each buffer to megabytes, which count towards a container's memory limit.
-    private static final int RECEIVE_BUFFER_BYTES = 16 << 10;
 
     /// Answers requests.
     public interface Handler {
@@ -86,7 +84,7 @@ public final class HttpListener implements AutoCloseable {
         var bound = new ServerBootstrap()
                 .group(loop)
                 .channel(NioServerSocketChannel.class)
-                .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
+                .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BYTES)
                 // Heap buffers: with a pool of direct ones, each connection would get its own copy of a large answer.
                 .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false))
                 .childOption(

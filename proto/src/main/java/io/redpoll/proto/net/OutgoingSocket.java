@@ -25,8 +25,6 @@ public final class OutgoingSocket extends Socket {
     /// The heap is checked whenever the records grow by this much, because a check may collect garbage.
     private static final int RECORD_STEP_BYTES = 2 << 10;
 
-    private static final int SMALL_BUFFER_BYTES = 16 << 10;
-
     private final OutgoingCharge charge = new OutgoingCharge();
     private volatile boolean isInHandshake;
     private volatile boolean isEncrypted;
@@ -54,12 +52,12 @@ public final class OutgoingSocket extends Socket {
     /// Keeps the kernel from enlarging the receive buffer to megabytes, which count towards a container's memory
     /// limit. Call it before connecting, if the server has only short replies to send.
     public void limitReceiveBuffer() throws IOException {
-        setReceiveBufferSize(SMALL_BUFFER_BYTES);
+        setReceiveBufferSize(SocketBuffers.SMALL_BYTES);
     }
 
     /// Like [#limitReceiveBuffer()], for short requests.
     public void limitSendBuffer() throws IOException {
-        setSendBufferSize(SMALL_BUFFER_BYTES);
+        setSendBufferSize(SocketBuffers.SMALL_BYTES);
     }
 
     /// The streams of the connected socket, without TLS.

@@ -11,6 +11,9 @@ import java.nio.ByteOrder;
 /// The buffers that the kernel keeps for a socket. With cgroup v2, they count towards a container's memory limit.
 /// Safe for any thread.
 public final class SocketBuffers {
+    /// A fixed size for a buffer that carries only short messages. The kernel may otherwise enlarge it to megabytes.
+    public static final int SMALL_BYTES = 16 << 10;
+
     /// The numbers are Linux's SOL_SOCKET and SO_MEMINFO. The value is an array of 32-bit counters: see sock_diag(7).
     private static final RawUnixChannelOption MEMORY = new RawUnixChannelOption("SO_MEMINFO", 1, 55, 6 * Integer.BYTES);
 

@@ -16,6 +16,7 @@ import io.redpoll.node.tls.TlsContext;
 import io.redpoll.proto.net.EventLoops;
 import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.net.HostLookups;
+import io.redpoll.proto.net.SocketBuffers;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.proto.rpc.ControlGrpc;
@@ -112,6 +113,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
             .channelFactory(FileDescriptors::newSocket)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
             .option(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READS)
+            .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BYTES)
             .option(ChannelOption.TCP_NODELAY, true);
 
     private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
