@@ -5,6 +5,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.unix.UnixChannel;
@@ -85,6 +86,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private final MonotonicClock time;
     private final Channel channel;
+
+    /// Late tasks must run here, too, although a channel that was handed over may have another event loop.
+    private final EventLoop loop;
+
     private final ServerLimits limits;
     private final Sessions sessions;
     private final Runner runner;
@@ -170,6 +175,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Takes over the channel after the last reply: see [#handOver(Consumer)].
     private @Nullable Consumer<Channel> successor;
 
+    /// Whether the successor has the channel, so that late tasks must neither write to it nor close it.
+    private volatile boolean isHandedOver;
+
     /// @param user the user of the connection: the default one, unless a certificate has named another
     /// @param closed shared by all connections of the channel's event loop
     ClientConnection(
@@ -183,6 +191,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             ClosedConnections closed) {
         this.time = time;
         this.channel = channel;
+        this.loop = channel.eventLoop();
         this.limits = limits;
         this.sessions = sessions;
         this.gate = gate;
@@ -218,7 +227,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             counted = true;
         } else {
             isSurplus = true;
-            sessions.surplus().add(channel.eventLoop(), () -> {
+            sessions.surplus().add(loop, () -> {
                 if (!session.isClosing() && !isGone) {
                     reject(TOO_MANY);
                 }
@@ -475,13 +484,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public boolean prepareHandoff() {
-        needsTask = channel.eventLoop() instanceof HandoffEventLoop;
+        needsTask = loop instanceof HandoffEventLoop;
         return isInTask || !needsTask;
     }
 
     @Override
     public boolean mayHandOffLoop() {
-        return isInTask && channel.eventLoop() instanceof HandoffEventLoop loop && loop.mayHandOff();
+        return isInTask && loop instanceof HandoffEventLoop handoff && handoff.mayHandOff();
     }
 
     @Override
@@ -489,12 +498,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (postponed == null) {
             postponed = new ArrayList<>();
         }
-        ((HandoffEventLoop) channel.eventLoop()).handOff();
+        ((HandoffEventLoop) loop).handOff();
     }
 
     @Override
     public void takeLoopBack() {
-        ((HandoffEventLoop) channel.eventLoop()).takeBack();
+        ((HandoffEventLoop) loop).takeBack();
     }
 
     private void runTask(Runnable task) {
@@ -515,7 +524,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void yieldTurn() {
         if (!hasYielded) {
             hasYielded = true;
-            channel.eventLoop().schedule(resumeNow, 1, TimeUnit.NANOSECONDS);
+            loop.schedule(resumeNow, 1, TimeUnit.NANOSECONDS);
         }
     }
 
@@ -559,7 +568,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             flush();
         } else if (!isDeferred) {
             isDeferred = true;
-            deferred.add(this, (SingleThreadEventLoop) channel.eventLoop());
+            deferred.add(this, (SingleThreadEventLoop) loop);
         }
     }
 
@@ -609,7 +618,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         } else if (output.collectIfBehind()) {
             return;
         }
-        if (isHandedOver()) {
+        if (isHandedOver) {
             return;
         }
         output.sendReplies();
@@ -630,7 +639,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponed.add(this::sentReplies);
             return;
         }
-        if (isHandedOver()) {
+        if (isHandedOver) {
             return;
         }
         output.checkLimit();
@@ -661,13 +670,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.closing();
     }
 
-    /// Tasks that were submitted before the channel was handed over must not write to it.
-    private boolean isHandedOver() {
-        return isGone && successor != null;
-    }
-
     private void detach() {
-        if (!isGone && successor != null && channel.isActive()) {
+        if (!isGone && successor != null && channel.isActive() && !isCloseRequested) {
+            isHandedOver = true;
             channel.pipeline().remove(this);
             release();
             channel.config().setAutoRead(true).setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
@@ -689,6 +694,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Frees all that the client holds, without waiting until the channel is inactive: see [ClosedConnections].
     void releaseAfterClose() {
+        if (isHandedOver) {
+            return;
+        }
         runGuarded(() -> {
             close();
             channel.unsafe().close(channel.voidPromise()); // the handler for TLS may keep unsent bytes for 3 s
@@ -746,7 +754,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void push(ByteBuf message) {
-        if (channel.eventLoop().inEventLoop() && !running) {
+        if (loop.inEventLoop() && !running) {
             sendBehindReplies(message);
         } else {
             execute(() -> sendBehindReplies(message));
@@ -756,7 +764,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void push(ByteBuf message, Runnable taken) {
         try {
-            channel.eventLoop().execute(() -> output.sendStream(message, taken));
+            loop.execute(() -> output.sendStream(message, taken));
         } catch (RejectedExecutionException stopped) {
             message.release();
             taken.run();
@@ -776,18 +784,18 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void execute(Runnable task) {
-        channel.eventLoop().execute(() -> runTask(task));
+        loop.execute(() -> runTask(task));
     }
 
     @Override
     public Future<?> schedule(Runnable task, long delayMs) {
-        return channel.eventLoop().schedule(() -> runTask(task), delayMs, TimeUnit.MILLISECONDS);
+        return loop.schedule(() -> runTask(task), delayMs, TimeUnit.MILLISECONDS);
     }
 
     /// Always runs as a separate task, because the caller may be processing another client's requests.
     @Override
     public void resume() {
-        channel.eventLoop().execute(resumeNow);
+        loop.execute(resumeNow);
     }
 
     private void resumeNow() {
@@ -887,14 +895,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void close() {
+        if (isHandedOver) {
+            return;
+        }
         if (!isCloseRequested) {
             isCloseRequested = true;
             closed.add(this);
-        } else if (!channel.eventLoop().inEventLoop()) {
+        } else if (!loop.inEventLoop()) {
             return; // each call would queue a task
         }
         channel.close();
-        if (channel.eventLoop().inEventLoop() && !running) {
+        if (loop.inEventLoop() && !running) {
             session.closing();
             // At once, because the command of another client may need this memory.
             input.release();

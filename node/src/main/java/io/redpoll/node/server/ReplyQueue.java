@@ -2,6 +2,7 @@ package io.redpoll.node.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.redpoll.node.command.ReplyGate;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -39,6 +40,7 @@ final class ReplyQueue {
     }
 
     private final Channel channel;
+    private final EventLoop loop;
     private final SocketWriter socket;
     private final Runnable sent;
     private final Queue<Reply> waiting = new ArrayDeque<>();
@@ -59,6 +61,7 @@ final class ReplyQueue {
     /// @param sent called after each attempt to send replies that had to wait
     ReplyQueue(Channel channel, Runnable sent) {
         this.channel = channel;
+        this.loop = channel.eventLoop();
         this.socket = new SocketWriter(channel);
         this.sent = sent;
     }
@@ -136,7 +139,7 @@ final class ReplyQueue {
         var held = waiting.peek();
         if (held != null && held.condition() != null && !isPieceLeaving && awaited == null) {
             awaited = held.condition();
-            held.condition().whenMet(() -> channel.eventLoop().execute(this::release), channel::close);
+            held.condition().whenMet(() -> loop.execute(this::release), channel::close);
         }
     }
 
@@ -167,7 +170,7 @@ final class ReplyQueue {
             if (!isClosed) {
                 // Use schedule() instead of execute(), because the event loop runs all immediate tasks before it reads
                 // from its clients again.
-                channel.eventLoop().schedule(this::goOn, 1, TimeUnit.NANOSECONDS);
+                loop.schedule(this::goOn, 1, TimeUnit.NANOSECONDS);
             }
         });
     }
