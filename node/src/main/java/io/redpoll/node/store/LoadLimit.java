@@ -161,7 +161,7 @@ public final class LoadLimit {
         if (!tryReplicaRoom(bytes)) {
             throw new ReplicaFullException();
         }
-        if (!isLoading || MemoryCeiling.LIMIT_BYTES == 0 || keyspace.usedMemory() + bytes <= uncheckedBytes) {
+        if (!isLoading || MemoryCeiling.LIMIT_BYTES == 0 || isAlwaysAccepted(bytes)) {
             return;
         }
         var ceiling = MemoryCeiling.PROCESS;
@@ -171,6 +171,11 @@ public final class LoadLimit {
         if (!fits && !Swap.PROCESS.hasRoomForLoad(bytes)) {
             throw loadFailure();
         }
+    }
+
+    /// The swap files count, because even little data can fill them with its gaps.
+    private boolean isAlwaysAccepted(long moreBytes) {
+        return Math.max(keyspace.usedMemory(), Swap.PROCESS.bytes()) + moreBytes <= uncheckedBytes;
     }
 
     /// Like [#require(long)], for buffers, of which only the large ones can be swapped.
