@@ -12,7 +12,7 @@ final class ValueMover {
     static final int STEP = 256;
 
     /// Each step in a list must iterate from its head, so it checks at least one chunk for this many that it skips.
-    private static final int SKIPPED_PER_CHECKED = 64;
+    private static final int SKIPPED_PER_CHECKED = 8;
 
     private final BlockMover mover;
     private final SegmentedHashTable segments;
