@@ -45,6 +45,10 @@ public final class Defragmenter implements AutoCloseable {
     /// A replay keeps empty regions for this long, because filling their pages again is slow.
     private static final long DISCARD_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /// After a round that has freed much, a replay goes on for at least this share of the round's time, unless it is
+    /// near the ceiling. Otherwise every few commands could cause a walk over all keys.
+    private static final double REPLAY_SHARE_MIN = 0.25;
+
     private static final int CALLS_FOR_A_CHECK = 256;
 
     private final Keyspace keyspace;
@@ -67,9 +71,8 @@ public final class Defragmenter implements AutoCloseable {
     /// The same for the rounds of a replay, whose keys the background thread may not see.
     private volatile long replayWasteLeftBytes;
 
-    /// Rounds that free little take at most half of a replay's time.
     private long replayRestsUntilNs = System.nanoTime();
-
+    private boolean wasReplayRoundWorthwhile;
     private long discardedNs = System.nanoTime();
     private long resumedNs;
     private int periods = 1;
@@ -158,14 +161,16 @@ public final class Defragmenter implements AutoCloseable {
                 && slab.wasted() - replayWasteLeftBytes > Math.max(UNLIMITED_WASTE_BYTES_MAX, slab.used());
     }
 
+    /// Rounds that free little take at most half of a replay's time.
     private synchronized void compactAfterReplay(Keyspace loaded) {
         replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wasted());
         long beganNs = System.nanoTime();
-        if (needsRound(replayWasteLeftBytes) && beganNs - replayRestsUntilNs >= 0) {
-            if (!round(loaded, true)) {
-                long nowNs = System.nanoTime();
-                replayRestsUntilNs = nowNs + (nowNs - beganNs);
-            }
+        boolean mayRun =
+                beganNs - replayRestsUntilNs >= 0 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNear());
+        if (needsRound(replayWasteLeftBytes) && mayRun) {
+            wasReplayRoundWorthwhile = round(loaded, true);
+            long nowNs = System.nanoTime();
+            replayRestsUntilNs = nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_SHARE_MIN : 1));
             replayWasteLeftBytes = slab.wasted();
         }
     }
