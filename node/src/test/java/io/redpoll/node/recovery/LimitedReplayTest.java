@@ -131,6 +131,38 @@ class LimitedReplayTest {
         }
     }
 
+    /// Each cycle leaves five nearly empty regions, which defragmentation can free by a walk over all members.
+    @Test
+    void replayDoesNotDefragmentAfterEveryFewCommands() throws IOException {
+        int members = 100_000;
+        int copies = 34;
+        int cycles = 1_000;
+        var commands = Stream.<String>builder();
+        IntStream.range(0, members).forEach(i -> commands.add("SADD s m" + i));
+        IntStream.range(0, copies).forEach(i -> commands.add("COPY s " + i));
+        for (int bytes = 18 << 10; bytes < 128 << 10; bytes += bytes / 12) {
+            commands.add("SETRANGE " + bytes + " " + bytes + " x"); // leaves a gap that stays
+        }
+        int[] sizes = {10 << 10, 11 << 10, 12 << 10, 13 << 10, 14 << 10};
+        for (int bytes : sizes) {
+            IntStream.range(2, (2 << 20) / bytes)
+                    .forEach(i -> commands.add("SETRANGE " + bytes + ":" + i + " " + (bytes - 100) + " x"));
+        }
+        for (int cycle = 0; cycle < cycles; cycle++) {
+            for (int bytes : sizes) {
+                Stream.of("a", "b", "c").forEach(key -> commands.add("SETRANGE " + key + " " + (bytes - 300) + " x"));
+                commands.add("DEL c a b");
+            }
+        }
+        writeFile(commands.build());
+
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            long walks = client.info("active_defrag_misses") / members / copies;
+            assertTrue(walks < cycles / 10, walks + " walks");
+        }
+    }
+
     /// Writes 150 MB in values of this size, and deletes most of them.
     private static Stream<String> fragmenting(int bytes) {
         int count = 150_000_000 / bytes;
