@@ -35,6 +35,15 @@ public final class Replay implements AutoCloseable {
     /// SET.
     private static final int COMMANDS_WITHOUT_THREAD_MAX = 32;
 
+    /// Defragments between two commands.
+    @FunctionalInterface
+    public interface Compaction {
+        /// Called after each command, by the thread that has applied it. That thread holds no slot lock.
+        ///
+        /// @param releaseCaches frees the blocks that the replay has cached; may be run only during this call
+        void runIfNeeded(Keyspace loaded, Runnable releaseCaches);
+    }
+
     private final Applier alone;
     private final Runnable afterCommand;
     private final List<Lane> lanes = new ArrayList<>();
@@ -42,9 +51,9 @@ public final class Replay implements AutoCloseable {
     private long failedCount;
     private String firstFailure = "";
 
-    /// @param afterCommand run by the thread that has applied a command, while it holds no slot lock
-    public Replay(DispatchContext shared, Keyspace keyspace, Runnable afterCommand) {
-        this.afterCommand = afterCommand;
+    public Replay(DispatchContext shared, Keyspace keyspace, Compaction compaction) {
+        Runnable releaseCaches = this::releaseCaches;
+        afterCommand = () -> compaction.runIfNeeded(keyspace, releaseCaches);
         alone = Applier.ofFile(shared, keyspace, this::failed);
         int count = MemoryCeiling.PROCESS.bytes() > 0
                 ? 1
@@ -79,6 +88,14 @@ public final class Replay implements AutoCloseable {
         if (count > LANE_BYTES / CommandMemory.ARGUMENT_BYTES) {
             finish();
             lanes.forEach(Lane::shrink);
+        }
+    }
+
+    /// A single lane never runs at the same time as [#alone]. With several, there is no limit to keep.
+    private void releaseCaches() {
+        if (lanes.size() == 1) {
+            alone.releaseCachedBlocks();
+            lanes.getFirst().applier.releaseCachedBlocks();
         }
     }
 

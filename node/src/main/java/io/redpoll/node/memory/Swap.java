@@ -124,7 +124,7 @@ public final class Swap {
 
     /// Whether this much new memory of the allocator belongs into a file. The caller must not hold the monitor of
     /// [Spans], because measuring the process takes it.
-    boolean isNeeded(long bytes) {
+    public boolean isNeeded(long bytes) {
         var now = settings;
         if (now == null) {
             return false;

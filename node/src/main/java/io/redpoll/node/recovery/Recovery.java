@@ -70,7 +70,7 @@ public final class Recovery implements AutoCloseable {
     /// The journal position at the end of an outdated log. It is -1 if the node has not started from one.
     private volatile long outdatedLogEnd = -1;
 
-    private Consumer<Keyspace> afterReplayedCommand = _ -> {};
+    private Replay.Compaction compaction = (_, _) -> {};
     private final Supplier<Keyspace> keyspaces;
     private final Consumer<IOException> fatal;
 
@@ -109,12 +109,12 @@ public final class Recovery implements AutoCloseable {
 
     /// Loads the append-only file if `appendonly` is on, and continues to write it; otherwise loads the RDB file.
     ///
-    /// @param afterCommand gets the keyspace after each replayed command, also of a rollback; no slot is locked
+    /// @param compaction also for the replays of later rollbacks
     /// @return what was found in the append-only file; null if `appendonly` is off
     /// @throws IOException if the files cannot be used as they are; the message says what to do
-    public @Nullable AofLoadResult start(Consumer<Keyspace> afterCommand) throws IOException {
-        afterReplayedCommand = afterCommand;
-        var loaded = loadAtStart(() -> afterCommand.accept(dispatch.keyspace()));
+    public @Nullable AofLoadResult start(Replay.Compaction compaction) throws IOException {
+        this.compaction = compaction;
+        var loaded = loadAtStart();
         positions.noteStarted();
         applySettings();
         hasStarted = true;
@@ -149,7 +149,7 @@ public final class Recovery implements AutoCloseable {
         }
     }
 
-    private @Nullable AofLoadResult loadAtStart(Runnable afterCommand) throws IOException {
+    private @Nullable AofLoadResult loadAtStart() throws IOException {
         TemporaryFile.deleteAbandoned(disk, config.directory());
         var snapshot = snapshots.get();
         if (!config.appendOnly()) {
@@ -167,7 +167,7 @@ public final class Recovery implements AutoCloseable {
         }
         AofLoadResult loaded;
         try {
-            loaded = load(dispatch.keyspace(), afterCommand);
+            loaded = load(dispatch.keyspace(), compaction);
         } catch (IOException e) {
             upgrade.undo();
             throw e;
@@ -357,15 +357,15 @@ public final class Recovery implements AutoCloseable {
         new OutdatedMark(writing.config(), disk).setOrWarn(shardId.get());
     }
 
-    private AofLoadResult load(Keyspace into, Runnable afterCommand) throws IOException {
-        return into.loadLimit().run(() -> replay(into, afterCommand));
+    private AofLoadResult load(Keyspace into, Replay.Compaction compaction) throws IOException {
+        return into.loadLimit().run(() -> replay(into, compaction));
     }
 
-    private AofLoadResult replay(Keyspace into, Runnable afterCommand) throws IOException {
+    private AofLoadResult replay(Keyspace into, Replay.Compaction compaction) throws IOException {
         long began = System.nanoTime();
         libraries.clear(); // the file has its own
         AofLoadResult loaded;
-        try (var replay = new Replay(dispatch, into, afterCommand)) {
+        try (var replay = new Replay(dispatch, into, compaction)) {
             loaded = new AofLoader(fileConfig(), disk).load(new CommandSink() {
                 @Override
                 public void command(int db, Slice[] arguments, int count) {
@@ -501,7 +501,7 @@ public final class Recovery implements AutoCloseable {
         var fresh = keyspaces.get();
         AofLoadResult loaded;
         try {
-            loaded = fresh.loadLimit().runBesideClients(() -> replay(fresh, () -> afterReplayedCommand.accept(fresh)));
+            loaded = fresh.loadLimit().runBesideClients(() -> replay(fresh, compaction));
         } catch (IOException | RuntimeException e) {
             LOG.log(
                     Level.SEVERE,
@@ -591,7 +591,7 @@ public final class Recovery implements AutoCloseable {
                 dispatch.keyspace().deleteAllLocked();
             }
             var fresh = keyspaces.get();
-            var loaded = load(fresh, () -> {}); // the defragmenter may be waiting for a slot
+            var loaded = load(fresh, (_, _) -> {}); // the defragmenter may be waiting for a slot
             if (loaded.end() != journal.end()) {
                 throw new IOException(
                         "the append-only file ends at " + loaded.end() + ", the journal at " + journal.end());

@@ -3,6 +3,7 @@ package io.redpoll.node.store;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.node.memory.Swap;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.process.NativeHeap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -138,20 +139,20 @@ public final class Defragmenter implements AutoCloseable {
         LockSupport.unpark(thread);
     }
 
-    /// Defragments in the calling thread if the process has less memory left than is wasted, or if most of it is.
-    /// For the replay of a file, which frees and allocates faster than a background thread could follow. The caller
-    /// holds no slot lock.
+    /// Defragments in the calling thread if the process has less memory left than is wasted, will soon swap, or
+    /// wastes most of its memory. For the replay of a file, which frees and allocates faster than a background
+    /// thread could follow. The caller holds no slot lock.
     ///
     /// @param loaded the keyspace that the replay fills
-    public void compactIfShortOfMemory(Keyspace loaded) {
+    /// @param releaseReplayCaches frees the blocks that the replay has cached, each of which can keep a whole span
+    public void compactIfShortOfMemory(Keyspace loaded, Runnable releaseReplayCaches) {
         var ceiling = MemoryCeiling.PROCESS;
         if (ceiling.bytes() > 0 && loaded.reclaiming() > 0 && !ceiling.hasRoom(ceiling.bytes() / 2)) {
             loaded.reclaimer().awaitEnd();
         }
-        // The first check takes no lock.
         boolean isShort = !ceiling.hasRoom(ceiling.bytes() / 4) && !ceiling.hasRoom(slab.wasted());
-        if (isShort || isMostlyWaste()) {
-            compactAfterReplay(loaded);
+        if (isShort || Swap.PROCESS.isNeeded(ceiling.bytes() / 8) || isMostlyWaste()) {
+            compactAfterReplay(loaded, releaseReplayCaches);
         }
     }
 
@@ -162,12 +163,13 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// Rounds that free little take at most half of a replay's time.
-    private synchronized void compactAfterReplay(Keyspace loaded) {
+    private synchronized void compactAfterReplay(Keyspace loaded, Runnable releaseReplayCaches) {
         replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wasted());
         long beganNs = System.nanoTime();
         boolean mayRun =
                 beganNs - replayRestsUntilNs >= 0 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNear());
         if (needsRound(replayWasteLeftBytes) && mayRun) {
+            releaseReplayCaches.run();
             wasReplayRoundWorthwhile = round(loaded, true);
             long nowNs = System.nanoTime();
             replayRestsUntilNs = nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_SHARE_MIN : 1));

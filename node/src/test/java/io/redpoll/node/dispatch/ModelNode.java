@@ -329,7 +329,7 @@ public final class ModelNode implements AutoCloseable {
     /// Replays the journal on several threads, in the same way as an append-only file at startup.
     private void replayInLanes() {
         try (var other = empty();
-                var replay = new Replay(other.dispatch, other.keyspace, () -> {});
+                var replay = new Replay(other.dispatch, other.keyspace, (_, _) -> {});
                 var records = Objects.requireNonNull(journal.reader(0))) {
             while (records.poll(1 << 20)) {
                 long end = records.address() + records.length();

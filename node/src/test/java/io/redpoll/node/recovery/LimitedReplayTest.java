@@ -3,6 +3,7 @@ package io.redpoll.node.recovery;
 import static io.redpoll.testing.Need.PROCESS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -160,6 +161,27 @@ class LimitedReplayTest {
                 var client = new RespClient(master.port)) {
             long walks = client.info("active_defrag_misses") / members / copies;
             assertTrue(walks < cycles / 10, walks + " walks");
+        }
+    }
+
+    /// For each size, the last blocks that are freed stay in a cache of the replay, and belong to different regions.
+    @Test
+    void replayDoesNotSwapBecauseOfItsCachedBlocks() throws IOException {
+        var commands = Stream.<String>builder();
+        for (int bytes = 4_500; bytes < 128_000; bytes += bytes / 12) {
+            int keysPerRegion = (2 << 20) / bytes;
+            int keys = 6 * keysPerRegion;
+            for (int key = 0; key < keys; key++) {
+                commands.add("SETRANGE " + key + " " + bytes + " x");
+            }
+            for (int key = 0; key < keys; key++) {
+                commands.add("DEL " + (key % 6 * keysPerRegion + key / 6));
+            }
+        }
+        writeFile(commands.build());
+
+        try (var master = startMaster()) {
+            assertFalse(master.log().contains("does not fit"), master.log());
         }
     }
 

@@ -108,7 +108,7 @@ class RewriterTest {
     @Test
     void theFileIsStillWrittenIfItsEndCannotBeSavedBeforeACut() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             long cut = write();
             write();
             disk.failFiles("cut-");
@@ -123,7 +123,7 @@ class RewriterTest {
         long cut;
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(_ -> {
+            recovery.start((_, _) -> {
                 throw new IllegalStateException("clients hold the heap");
             });
             cut = write();
@@ -138,14 +138,15 @@ class RewriterTest {
             assertTrue(new ShutdownRewrite(recovery, rewriter).await(false));
         }
         try (var restarted = recovery()) {
-            assertEquals(cut, Objects.requireNonNull(restarted.start(_ -> {})).end());
+            assertEquals(
+                    cut, Objects.requireNonNull(restarted.start((_, _) -> {})).end());
         }
     }
 
     @Test
     void fileThatIsSwitchedOffDuringAReloadStaysOff() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             write();
             beforeNewKeyspace = () -> assertDoesNotThrow(
                     () -> recovery.configure(JournalConfigs.in("/data").build()));
@@ -171,7 +172,7 @@ class RewriterTest {
         var snapshots = new SnapshotStarter(keyspace, journal.file());
         var promotion = Thread.ofPlatform().unstarted(() -> snapshots.exclusively(() -> journal.begin(2, "sentinel")));
         try (var recovery = recovery()) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             write();
             beforeNewKeyspace = () -> {
                 promotion.start();
@@ -189,7 +190,7 @@ class RewriterTest {
     @Test
     void incompleteFileIsNotRolledBack() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             journal.resetTo(1024, journal.epochs());
 
             assertFalse(recovery.cutTo(512));
@@ -200,7 +201,7 @@ class RewriterTest {
     void afterThreeFailuresTheNextAttemptWaits() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             disk.failFiles("base");
             for (int failures = 1; failures <= 3; failures++) {
                 attempt(rewriter, recovery);
@@ -229,7 +230,7 @@ class RewriterTest {
     void theProcessDoesNotEndWithoutTheFirstRewriteAfterAReplacement() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             write();
             journal.resetTo(1_000, EpochTable.EMPTY);
             var shutdown = new ShutdownRewrite(recovery, rewriter);
@@ -247,7 +248,7 @@ class RewriterTest {
     void aNewRewriteFollowsIfOneIsInProgress() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             synchronized (disk) { // the first rewrite cannot end meanwhile
                 rewriter.request();
                 Await.until("the first rewrite has begun", () -> !rewriter.isRequested());
@@ -263,7 +264,7 @@ class RewriterTest {
     void aNewRewriteIsRepeatedAfterAFailure() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             disk.failFiles("base");
             rewriter.requestNew();
             Await.until("it has failed", () -> rewriter.lastFailed() && !rewriter.isRunning());
@@ -279,7 +280,7 @@ class RewriterTest {
     void thePauseAfterManyUnfinishedRewritesOutlastsARestart() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             disk.failFiles("base");
             for (int files = 2; files <= 110; files++) {
                 elapsedNs += 60 * MINUTE_NS;
@@ -291,7 +292,7 @@ class RewriterTest {
 
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start(_ -> {});
+            recovery.start((_, _) -> {});
             rewriter.requestNew();
             assertTrue(rewriter.mustPause());
             assertEquals(0, rewriter.count());

@@ -194,7 +194,7 @@ final class TestNode implements AutoCloseable {
                     new SyncCommands(member),
                     new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table)),
                     new ReplicationCommands(member, master -> {}, Thread::startVirtualThread, () -> false)));
-            member.start(recovery.start(_ -> {}));
+            member.start(recovery.start((_, _) -> {}));
             timer.scheduleWithFixedDelay(member::tick, 100, 100, TimeUnit.MILLISECONDS);
             expirer.start();
             peerServer.offer(
