@@ -336,7 +336,6 @@ final class StatementParser {
             last = last.before;
         } else {
             adjust(count, values, e);
-            function.freeRegister -= Math.max(0, values - count);
         }
         for (; last != null; last = last.before) {
             function.store(last.variable, new Expression().set(Kind.FIXED, function.freeRegister - 1));
@@ -394,5 +393,6 @@ final class StatementParser {
                 function.nil(register, extra);
             }
         }
+        function.freeRegister -= Math.max(0, values - variables);
     }
 }

@@ -60,6 +60,17 @@ final class LuaLanguageTest {
         gives(expected, source);
     }
 
+    /// Lua 5.1 mixes up the variables of such a loop. Version 5.3.4 has fixed that.
+    @ParameterizedTest
+    @ValueSource(strings = {"'extra'", "1, 2, 3", "unpack({1, 2})", "..."})
+    void loopIgnoresExpressionsAfterTheThird(String extra) {
+        gives(
+                "5",
+                "local function f(...) for _ in next, {1}, nil, %s do local x = 5 for i = 1, 2 do i = {} end"
+                                .formatted(extra)
+                        + " return x end end return f()");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
