@@ -9,7 +9,6 @@ import io.redpoll.node.command.KeyCommandWriter;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
-import io.redpoll.node.store.Access;
 import io.redpoll.node.store.FieldNames;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.process.MemoryCeiling;
@@ -91,13 +90,13 @@ final class CommandJournaller {
     }
 
     /// Records the current state of the keys of a call that has failed half-way: for each a DEL, then the commands that
-    /// rebuild it. If there is no memory for that, the call is recorded as it was sent. A call without keys keeps
-    /// its usual record.
+    /// rebuild it. If there is no memory for that, the call is recorded as it was sent, unless it has hit a bug.
+    /// That would also stop each start that replays it. A call without keys keeps its usual record.
     ///
     /// @param isLocked other keys are left out
-    /// @param access must have the keys' database selected
     /// @return the same as [#record]
-    long recordKeys(Call call, KeyPositions keys, Predicate<Slice> isLocked, int db, int slot, Access access) {
+    long recordKeys(
+            Call call, CommandException failure, KeyPositions keys, Predicate<Slice> isLocked, int db, int slot) {
         if (!journal.isActive()) {
             return 0;
         }
@@ -118,7 +117,7 @@ final class CommandJournaller {
                     copy.array(2);
                     copy.bulk(JournalKeywords.DEL);
                     copy.bulk(key);
-                    access.keys().show(key, new KeyCommandWriter(copy));
+                    call.data().keys().show(key, new KeyCommandWriter(copy));
                 }
             }
             return append(db, slot, 2, copy.address(), copy.size());
@@ -127,7 +126,7 @@ final class CommandJournaller {
                     Level.SEVERE,
                     "Command {0} has failed half-way, and its keys are too large to be copied to the journal. Replicas and the append-only file may have other values for them, until a full resynchronization and BGREWRITEAOF",
                     call.command());
-            return recordArguments(call, db, slot);
+            return failure == CommandException.INTERNAL ? 0 : recordArguments(call, db, slot);
         } finally {
             copy.release();
         }

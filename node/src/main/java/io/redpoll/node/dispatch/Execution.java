@@ -215,11 +215,12 @@ final class Execution implements KeyChangeListener {
                 invalidator.remember(call, session);
             }
         }
-        if (command.isWrite && (access.changes() > 0 || changedMore || failure == CommandException.INTERNAL)) {
+        boolean mayHaveDamagedKeys = failure == CommandException.INTERNAL && command.hasKeys();
+        if (command.isWrite && (access.changes() > 0 || changedMore || mayHaveDamagedKeys)) {
             changedMore = false;
             long position = failure == null || call.isRecordComplete()
                     ? recorder.record(call, session.db(), slot, start, length)
-                    : recordKeys(call, slot);
+                    : recordKeys(call, failure, slot);
             if (position > 0) {
                 session.writtenPosition(position);
             }
@@ -278,11 +279,11 @@ final class Execution implements KeyChangeListener {
     }
 
     /// Journals the current state of the keys of a command that failed half-way.
-    private long recordKeys(Call call, int slot) {
+    private long recordKeys(Call call, CommandException failure, int slot) {
         var command = call.command();
         int db = call.session().db();
         command.findKeys(call, positions);
-        return recorder.recordKeys(call, positions, key -> isLocked(command, key), db, slot, access);
+        return recorder.recordKeys(call, failure, positions, key -> isLocked(command, key), db, slot);
     }
 
     /// Notes that the command in progress has changed something other than keys.

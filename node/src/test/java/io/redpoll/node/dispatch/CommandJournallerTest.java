@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import static io.redpoll.node.command.Command.writes;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -7,8 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
@@ -30,10 +34,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CommandJournallerTest {
+    private static final int VALUE_BYTES = 2_000_000;
+
     private final Slab slab = new Slab(1L << 34);
     private final Keyspace keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
     private final Journal journal = new Journal(JournalConfig.defaults(Path.of(".")));
-    private final CommandTable table = CommandTable.of(new StringCommands(() -> 512L << 20));
+    private final CommandTable table = CommandTable.of(new StringCommands(() -> 512L << 20), new Faulty());
     private final DispatchContext dispatch =
             DispatchContexts.of(new ServingState(false, TwoNodes.SELF), keyspace, journal, slab, Clock.SYSTEM);
 
@@ -126,31 +132,69 @@ class CommandJournallerTest {
         var call = set("v");
         call.journalAs(1).bulk("FLUSHALL");
         long start = journal.end();
-        long bytes = recorder.recordKeys(call, new KeyPositions(), _ -> true, 0, 1, call.data()) - start;
+        long bytes = recorder.recordKeys(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1) - start;
         call.clearRecord();
 
         call.journalAs(1).bulk("FLUSHALL");
         call.journalAs(2).bulk("DEL");
 
-        assertEquals(start + 2 * bytes, recorder.recordKeys(call, new KeyPositions(), _ -> true, 0, 1, call.data()));
+        assertEquals(
+                start + 2 * bytes,
+                recorder.recordKeys(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1));
     }
 
     @ParameterizedTest
     @CsvSource({"4000000, true", "1500000, false"})
     void keysOfAFailedCommandAreCopiedOnlyIfTheyFit(long recordBytesMax, boolean fits) {
+        long end = recordLargeKey(recordBytesMax, CommandException.OUT_OF_MEMORY);
+
+        assertTrue(end > 0);
+        assertEquals(fits, end > VALUE_BYTES);
+    }
+
+    @Test
+    void commandWithABugIsNotJournalledInPlaceOfItsKeys() {
+        assertEquals(0, recordLargeKey(VALUE_BYTES / 2, CommandException.INTERNAL));
+    }
+
+    private long recordLargeKey(long recordBytesMax, CommandException failure) {
         journal.activate();
-        int valueBytes = 2_000_000;
         var call = set("v");
         var keys = new KeyPositions();
         call.command().findKeys(call, keys);
         call.data().begin(0, 0);
         keyspace.locks().lock(call.at(1).slot());
-        call.strings().set(call.at(1), Slice.of("v".repeat(valueBytes)), Strings.NO_EXPIRY, Event.SET);
+        try {
+            call.strings().set(call.at(1), Slice.of("v".repeat(VALUE_BYTES)), Strings.NO_EXPIRY, Event.SET);
+            return new CommandJournaller(journal, recordBytesMax).recordKeys(call, failure, keys, _ -> true, 0, 1);
+        } finally {
+            keyspace.locks().unlock(call.at(1).slot());
+        }
+    }
 
-        long end = new CommandJournaller(journal, recordBytesMax).recordKeys(call, keys, _ -> true, 0, 1, call.data());
-        keyspace.locks().unlock(call.at(1).slot());
+    @Test
+    void commandWithoutKeysThatOnlyHitsABugIsNotJournalled() {
+        journal.activate();
+        long end = journal.end();
 
-        assertTrue(end > 0);
-        assertEquals(fits, end > valueBytes);
+        var reply = new ManualLoop().client(dispatch).ask("FAULTY");
+
+        assertTrue(reply.startsWith("-ERR internal error"), reply);
+        assertEquals(end, journal.end());
+    }
+
+    private static final class Faulty implements Family {
+        @SuppressWarnings("UnusedVariable") // read by the command table
+        final Command faulty = writes("faulty")
+                .does("Fails because of a bug.")
+                .since("1.0.0", "O(1)")
+                .by(_ -> {
+                    throw new ClassCastException();
+                });
+
+        @Override
+        public Group group() {
+            return Group.SERVER;
+        }
     }
 }
