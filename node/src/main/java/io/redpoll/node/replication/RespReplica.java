@@ -148,6 +148,7 @@ final class RespReplica implements Replica {
     private void sync() {
         try {
             if (sendEverything() && introduction.wantsOnlyFile()) {
+                awaitEmptyQueue(); // the end of the session discards it
                 session.connection().closeAfterReply();
             }
         } catch (IOException e) {
@@ -285,6 +286,16 @@ final class RespReplica implements Replica {
             }
         }
         return true;
+    }
+
+    private void awaitEmptyQueue() {
+        while (ended == null && !isQueueEmpty()) {
+            home.time().parkNs(this, PATIENCE_NS);
+        }
+    }
+
+    private synchronized boolean isQueueEmpty() {
+        return unsentBuffers == 0;
     }
 
     private synchronized boolean isFull() {

@@ -1,6 +1,7 @@
 package io.redpoll.node.replication;
 
 import static io.redpoll.testing.Need.TIME;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,6 +25,9 @@ import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -102,6 +106,23 @@ class ReplicaLimitsTest {
 
             Await.info(client, "stats", "sync_full:1");
             Await.info(client, "replication", "connected_slaves:0");
+        }
+    }
+
+    /// The file fits into the node's queue, but not into the buffer of a Unix socket.
+    @Test
+    void slowClientGetsTheWholeFileBeforeItIsClosed(@TempDir Path directory) throws Exception {
+        var socket = directory.resolve("s");
+        try (var node = TestServers.start("--rdbcompression", "no", "--unixsocket", socket.toString());
+                var client = new RespClient(node.port());
+                var slow = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+            client.ask("SETRANGE large 900000 x");
+
+            slow.write(ISO_8859_1.encode("REPLCONF rdb-only 1\r\nSYNC\r\n"));
+            Await.until("the file is sent", () -> client.ask("INFO replication").contains("state=send_bulk"));
+
+            var received = new String(Channels.newInputStream(slow).readAllBytes(), ISO_8859_1).split("\r\n", 3);
+            assertEquals(received[1].strip(), "$" + received[2].length());
         }
     }
 
