@@ -124,7 +124,7 @@ class LimitedReplayTest {
     @Test
     void replayDefragmentsWithoutAnyLimit() throws IOException {
         writeFile(IntStream.iterate(30_000, bytes -> bytes < 120_000, bytes -> bytes + bytes / 4)
-                .mapToObj(LimitedReplayTest::fragmenting)
+                .mapToObj(bytes -> fragmenting(150_000_000, bytes))
                 .flatMap(commands -> commands));
 
         try (var node = new NodeProcess(directory, "--appendonly", "yes")) {
@@ -185,9 +185,27 @@ class LimitedReplayTest {
         }
     }
 
-    /// Writes 150 MB in values of this size, and deletes most of them.
-    private static Stream<String> fragmenting(int bytes) {
-        int count = 150_000_000 / bytes;
+    /// Nearly empty spans count towards the point at which a load swaps, although most of their pages are not resident.
+    @Test
+    void replayDefragmentsInsteadOfSwappingItsGaps() throws IOException {
+        var nearlyEmptySpans = IntStream.iterate(4_500, bytes -> bytes < 128_000, bytes -> bytes + bytes / 12)
+                .mapToObj(bytes -> "SETRANGE " + bytes + " " + bytes + " x");
+        var gaps = IntStream.iterate(500, bytes -> bytes < 4_000, bytes -> bytes + bytes / 6)
+                .boxed()
+                .flatMap(bytes -> fragmenting(10_000_000, bytes));
+        writeFile(Stream.of(Stream.of("SETRANGE large 20000000 x"), nearlyEmptySpans, Stream.of("DEL large"), gaps)
+                .flatMap(commands -> commands));
+
+        try (var master = startMaster();
+                var client = new RespClient(master.port)) {
+            long swappedBytes = client.info("allocator_swapped");
+            assertTrue(swappedBytes < 80_000_000, swappedBytes + " bytes");
+        }
+    }
+
+    /// Writes values of one size, and deletes most of them.
+    private static Stream<String> fragmenting(int totalBytes, int bytes) {
+        int count = totalBytes / bytes;
         return Stream.concat(
                 IntStream.range(0, count).mapToObj(i -> "SETRANGE " + bytes + ":" + i + " " + bytes + " x"),
                 IntStream.range(0, count).filter(i -> i % 8 > 0).mapToObj(i -> "DEL " + bytes + ":" + i));
