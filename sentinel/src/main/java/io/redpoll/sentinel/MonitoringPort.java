@@ -39,7 +39,7 @@ final class MonitoringPort implements AutoCloseable {
     /// Adds the metrics and health checks that are available once the sentinel has started.
     void watch(ControlPlane started, SentinelRespServer resp) {
         metrics.add(new InfoMetrics(resp::info));
-        metrics.add(new SentinelMetrics(started));
+        metrics.add(new SentinelMetrics(started, resp));
         plane = started;
     }
 

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.net.Inet4Address;
 import java.net.NetworkInterface;
+import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -251,6 +252,28 @@ class SentinelServerTest {
             }
             stop();
         }
+    }
+
+    @Test
+    void metricsCountTheScripts() throws Exception {
+        var script = Files.writeString(directory.resolve("slow.sh"), "#!/bin/sh\nexec sleep 60\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+        int metricsPort = Ports.take();
+        var page = URI.create("http://127.0.0.1:" + metricsPort + "/metrics").toURL();
+
+        start("""
+                metrics-port %d
+                sentinel monitor mymaster 127.0.0.1 %d 1
+                sentinel down-after-milliseconds mymaster 200
+                sentinel notification-script mymaster slow.sh
+                """.formatted(metricsPort, masterPort));
+
+        Await.until("a script is counted", () -> {
+            try (var body = page.openStream()) {
+                var metrics = new String(body.readAllBytes(), StandardCharsets.UTF_8);
+                return metrics.matches("(?s).*running_scripts [1-9].*scripts_queue_length [1-9].*");
+            }
+        });
     }
 
     @Test

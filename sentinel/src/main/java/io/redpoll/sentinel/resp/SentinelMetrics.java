@@ -5,15 +5,18 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.redpoll.node.introspection.Scrape;
 import io.redpoll.sentinel.ControlPlane;
 import io.redpoll.sentinel.failover.Diagnosis;
+import io.redpoll.sentinel.script.ScriptQueue;
 import io.redpoll.sentinel.state.Shard;
 
 /// Metrics of the group and of the masters, with the names and labels of redis_exporter if it has them.
 public final class SentinelMetrics implements MultiCollector {
     private final ControlPlane plane;
+    private final SentinelRespServer server;
     private final InstanceDescriptions instances;
 
-    public SentinelMetrics(ControlPlane plane) {
+    public SentinelMetrics(ControlPlane plane, SentinelRespServer server) {
         this.plane = plane;
+        this.server = server;
         this.instances = new InstanceDescriptions(plane);
     }
 
@@ -34,8 +37,10 @@ public final class SentinelMetrics implements MultiCollector {
                 "Masters that are watched.",
                 state.shards().size());
         scrape.add("redis_sentinel_tilt", "Always 0: there is no tilt mode.", 0);
-        scrape.add("redis_sentinel_running_scripts", "Always 0: no scripts are run.", 0);
-        scrape.add("redis_sentinel_scripts_queue_length", "Always 0: no scripts are run.", 0);
+        var scripts = server.pendingScripts();
+        long running = scripts.stream().filter(ScriptQueue.Pending::isRunning).count();
+        scrape.add("redis_sentinel_running_scripts", "Scripts that are running.", running);
+        scrape.add("redis_sentinel_scripts_queue_length", "Scripts that run or wait.", scripts.size());
         scrape.add("redis_sentinel_simulate_failure_flags", "Always 0.", 0);
         for (var shard : state.shards()) {
             addShard(scrape, shard);

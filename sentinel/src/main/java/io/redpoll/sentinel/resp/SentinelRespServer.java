@@ -214,6 +214,11 @@ public final class SentinelRespServer implements AutoCloseable {
         return info.everything();
     }
 
+    /// The notification and reconfiguration scripts that run or wait.
+    List<ScriptQueue.Pending> pendingScripts() {
+        return scripts.pending();
+    }
+
     /// Begins to monitor the event loops.
     public void watch(LoopWatch watch) {
         server.watch(watch);
