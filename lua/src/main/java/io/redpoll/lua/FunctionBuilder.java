@@ -620,9 +620,12 @@ final class FunctionBuilder {
         if (operation == Op.LEN || operation == Op.CONCAT) {
             return false;
         }
-        double result = Arithmetic.of(operation, a, b);
+        double result = Arithmetic.of(operation, a, b, true);
         if (Double.isNaN(result)) {
             return false;
+        }
+        if (operation == Op.POW && (result != Math.rint(result) || Math.abs(result) > 0x1p53)) {
+            return false; // the last bit depends on whether the run is repeatable
         }
         left.number = result;
         return true;

@@ -600,7 +600,7 @@ final class Interpreter {
         var x = operand(coroutine.stack, constants, base, b);
         var y = operand(coroutine.stack, constants, base, c);
         Object result = x instanceof Double left && y instanceof Double right
-                ? (Object) Arithmetic.of(Op.of(instruction), left, right)
+                ? (Object) Arithmetic.of(Op.of(instruction), left, right, run.isRepeatable())
                 : Operations.arithmetic(
                         run, Op.of(instruction), x, y, b < Op.CONSTANT ? b : -1, c < Op.CONSTANT ? c : -1);
         coroutine.stack[base + Op.a(instruction)] = result;

@@ -94,6 +94,7 @@ public final class LuaRun {
     ///   functions, and a script can observe it with `#`.
     /// - No function is compiled, because compiled code keeps values alive that were overwritten by numbers.
     /// - Patterns do not come from the cache, which would save their memory.
+    /// - The operator `^` has the same last bit on all processors.
     /// - [#asString] hides the sign of NaN, which depends on the processor and on the JVM's compiler.
     public void makeRepeatable() {
         isRepeatable = true;

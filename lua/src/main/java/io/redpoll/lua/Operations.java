@@ -123,7 +123,7 @@ final class Operations {
         var x = LuaNumbers.asNumber(a);
         var y = x == null ? null : LuaNumbers.asNumber(b);
         if (x != null && y != null) {
-            return Arithmetic.of(operation, x, y);
+            return Arithmetic.of(operation, x, y, run.isRepeatable());
         }
         var event = event(operation);
         var handler = event.of(run, a);

@@ -319,6 +319,20 @@ final class LuaBoundsTest {
         assertEquals("nan nan nan nan", Scripts.eval(run, formats));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"return %s ^ %s == %s", "local a = %s return a ^ %s == %s", "return '%s' ^ %s == %s"})
+    void repeatableRunHasTheSamePowersOnAllProcessors(String comparison) {
+        var run = Scripts.run();
+        run.makeRepeatable();
+
+        for (int i = 1; i <= 300; i++) {
+            double base = 1 + i / 7.0;
+            double exponent = i / 13.0;
+            var source = comparison.formatted(base, exponent, StrictMath.pow(base, exponent));
+            assertEquals("true", Scripts.eval(run, source), source);
+        }
+    }
+
     @Test
     void repeatableRunKeepsNoValuesThatNumbersHaveReplaced() {
         var run = Scripts.run(MEMORY_MAX);

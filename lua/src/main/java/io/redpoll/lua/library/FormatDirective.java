@@ -213,7 +213,7 @@ final class FormatDirective {
         }
         // As in glibc: if only rounding makes the number too large for fixed-point notation, it is written with a point
         // but without decimal places.
-        boolean isLifted = exponent == wanted && magnitude < Math.pow(10, wanted);
+        boolean isLifted = exponent == wanted && magnitude < StrictMath.pow(10, wanted);
         return scientific(digits, isAlternate && !isLifted ? wanted - 1 : Math.max(digits.count() - 1, 0));
     }
 
