@@ -438,7 +438,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 }
                 if (done < complete) {
                     next = done == 0 ? from : requests.end(done - 1);
-                    reader.forget();
+                    reader.reset(); // a protocol error is found again after the requests that wait
                 }
                 updateLimits();
             }

@@ -48,6 +48,18 @@ class ClientLimitsTest {
     }
 
     @Test
+    void requestsThatWaitRunBeforeALaterProtocolError() throws IOException {
+        try (var node = TestServers.start();
+                var peer = new RespClient(node.port())) {
+            peer.sendRaw("BLPOP list 0.01\r\nINCR n\r\n*1\r\n$x\r\n".getBytes(StandardCharsets.US_ASCII));
+
+            peer.skip();
+            assertEquals(":1", peer.read());
+            assertEquals("-ERR Protocol error: invalid bulk length", peer.read());
+        }
+    }
+
+    @Test
     void longStringsSurviveARestartWithLowerLimits(@TempDir Path directory) throws IOException {
         try (var node = restarted(directory);
                 var peer = new RespClient(node.port())) {
