@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// Runs one command whose slots are locked. This is the last part of the command path, and is the same for a client, a
 /// transaction, a script and a client that was blocked.
 ///
-/// Whatever the command changed is in the journal when [#run] ends, even if the command fails: the append-only file and
-/// the replicas never differ from this node. Each thread that runs commands has one instance.
+/// Whatever the command changed is in the journal when [#run] ends, even if the command fails. The exception is a
+/// failure with [very large keys][CommandJournaller#recordKeys]. Each thread that runs commands has one instance.
 final class Execution implements KeyChangeListener {
     /// A longer write moves to a worker thread, because its bytes are copied several times.
     private static final int WRITE_ON_LOOP_BYTES_MAX = 32 << 20;
