@@ -126,7 +126,7 @@ public final class Sentinel implements AutoCloseable {
         }
         plane.group().listen(logins);
         try {
-            resp = new SentinelRespServer(config, plane, peerServer, tls, events, () -> System.exit(0));
+            resp = new SentinelRespServer(config, plane, peerServer, tls, events, Sentinel::beginExit);
         } catch (IOException wrong) {
             plane.close();
             throw wrong;
@@ -149,6 +149,11 @@ public final class Sentinel implements AutoCloseable {
             monitoring.watch(plane, resp);
         }
         log.notice("Running mode=sentinel, port=" + config.mainPort() + ".");
+    }
+
+    /// Exits on another thread, because the shutdown hook waits for the event loop that runs SHUTDOWN.
+    private static void beginExit() {
+        Thread.ofVirtual().name("shutdown").start(() -> System.exit(0));
     }
 
     private InitialGroup assignedGroup(AssignedGroup group, SentinelConfig config, SentinelLog log, Events events)

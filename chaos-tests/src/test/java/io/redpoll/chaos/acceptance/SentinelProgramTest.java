@@ -2,13 +2,21 @@ package io.redpoll.chaos.acceptance;
 
 import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.chaos.ServersOfATest;
+import io.redpoll.chaos.cluster.ClusterServer.Kind;
+import io.redpoll.chaos.cluster.LocalServers;
 import io.redpoll.chaos.cluster.Programs;
+import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.testing.Needs;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /// The sentinel program as a user sees it on the command line.
 @Needs(PROCESS)
@@ -25,5 +33,18 @@ class SentinelProgramTest {
     void helpAndVersionArePrinted() throws IOException, InterruptedException {
         assertTrue(output("--help").startsWith("Usage: redpoll-sentinel "));
         assertTrue(output("--version").startsWith("Redis server v="));
+    }
+
+    @Test
+    @ExtendWith(ServersOfATest.class)
+    void shutdownEndsTheProcessWithoutAReply(LocalServers servers) throws Exception {
+        var sentinel = servers.member(Kind.SENTINEL);
+        var home = servers.home(sentinel);
+        var file = Files.writeString(
+                home.resolve("sentinel.conf"), "port %d\nbind 127.0.0.1\ndir %s\n".formatted(sentinel.port(), home));
+        servers.add(sentinel, List.of(Programs.sentinel(), file.toString()));
+        servers.start();
+        assertThrows(IOException.class, () -> Wire.ask(sentinel, "SHUTDOWN"));
+        assertEquals(0, servers.server(sentinel).awaitExit(PATIENCE));
     }
 }

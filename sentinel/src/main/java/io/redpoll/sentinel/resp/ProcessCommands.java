@@ -64,6 +64,7 @@ final class ProcessCommands implements Family {
 
     /// Sends no reply, because the connection ends with the process.
     void shutdown(Call call) {
+        call.session().await(() -> {});
         shutdown.run();
     }
 }
