@@ -96,6 +96,8 @@ class MainTest {
             awaitLoading(port);
             try (var peer = new RespClient(port)) {
                 assertEquals("-LOADING Redis is loading the dataset in memory", peer.ask("SET k v"));
+                assertEquals("+OK", peer.ask("CONFIG SET replica-serve-stale-data no"));
+                assertEquals("-LOADING Redis is loading the dataset in memory", peer.ask("GET k"));
             }
             process.destroy();
             assertTrue(process.waitFor(60, TimeUnit.SECONDS), Files.readString(log));

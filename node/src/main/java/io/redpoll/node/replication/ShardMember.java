@@ -671,9 +671,11 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// Refuses writes if too few replicas keep up, and stale reads if the master is lost, according to the current
-    /// configuration.
+    /// configuration. A master that is still loading has no role yet, so it leaves that to its first [#tick].
     public void reassess() {
-        checks.apply();
+        if (!standalone.isStartingAsMaster()) {
+            checks.apply();
+        }
     }
 
     private synchronized void noteReplaced(MasterLink following) throws IOException {
