@@ -79,6 +79,19 @@ class FewDescriptorsTest {
         }
     }
 
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void firstPeerNeedsNoFreeDescriptor() throws IOException, InterruptedException {
+        try (var node = start(List.of());
+                var peer = new RespClient(node.port)) {
+            assertEquals("+PONG", peer.ask("PING"));
+            var limiting = new ProcessBuilder("prlimit", "--pid=" + node.pid(), "--nofile=3:");
+            assertEquals(0, limiting.start().waitFor());
+
+            assertEquals("+OK", peer.ask("UPGRADE"));
+        }
+    }
+
     /// Returns when the node has replied or refused the client.
     private static void quitWithoutReading(SocketChannel client) {
         try {

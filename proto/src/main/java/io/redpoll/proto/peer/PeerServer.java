@@ -82,6 +82,9 @@ public final class PeerServer implements AutoCloseable {
     private record Endpoints(
             @Nullable SocketAddress remote, @Nullable SocketAddress local) {}
 
+    /// Created at the start: if that failed later for lack of file descriptors, the JVM would never try again.
+    private final PeerLoops loops = PeerLoops.SHARED;
+
     private final int messageBytesMax;
     private final PeerMemory memory;
     private final List<PeerServices> offered = new CopyOnWriteArrayList<>();
@@ -161,7 +164,7 @@ public final class PeerServer implements AutoCloseable {
             Thread.startVirtualThread(() -> serve(channel));
             return;
         }
-        EventLoop loop = PeerLoops.SHARED.next();
+        EventLoop loop = loops.next();
         channel.deregister()
                 .addListener(left ->
                         loop.register(channel).addListener(moved -> Thread.startVirtualThread(() -> serve(channel))));
@@ -183,8 +186,8 @@ public final class PeerServer implements AutoCloseable {
         try {
             return NettyServerBuilder.forAddress(SocketlessListener.ADDRESS, InsecureServerCredentials.create())
                     .channelFactory(() -> listener)
-                    .bossEventLoopGroup(PeerLoops.SHARED)
-                    .workerEventLoopGroup(PeerLoops.SHARED)
+                    .bossEventLoopGroup(loops)
+                    .workerEventLoopGroup(loops)
                     // Netty sets options after the first write, which may have closed the file descriptor.
                     .withChildOption(ChannelOption.SO_KEEPALIVE, null)
                     .executor(calls)
