@@ -97,6 +97,9 @@ final class AofWalk {
     private boolean complete;
     private boolean unannounced;
 
+    /// Whether it is an RDB file that [AofUpgrade] has made the base. A node without `appendonly` loads it as well.
+    private boolean isCopiedRdb;
+
     // The state of the batch that is being read; `batch` is null outside a batch.
     private @Nullable Annotation batch;
 
@@ -150,6 +153,7 @@ final class AofWalk {
         ours = false;
         complete = false;
         unannounced = false;
+        isCopiedRdb = false;
         batch = null;
         crc = 0;
         db = 0;
@@ -176,6 +180,7 @@ final class AofWalk {
             throw corrupt(0, "begins an RDB file, which only a base may be");
         }
         long end = readSnapshot();
+        isCopiedRdb = end == size && !file.name().startsWith(config.appendFile());
         var mark = RDB_MARK.matcher(text(0, Math.min(size, RDB_MARK_BYTES_MAX)));
         if (mark.find()) {
             ours = true;
@@ -425,7 +430,9 @@ final class AofWalk {
         if (inBase && ours && !complete) {
             changed(size, "is the end of the base, which has no last line");
         }
-        if (!ours && !unannounced && size > 0) {
+        if (!ours && isCopiedRdb) {
+            distrustPositions(path + " is the copy of an RDB file, without annotations");
+        } else if (!ours && !unannounced && size > 0) {
             edit(0, "begins a file without annotations");
         }
     }

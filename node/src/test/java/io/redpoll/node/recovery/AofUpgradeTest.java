@@ -144,6 +144,22 @@ class AofUpgradeTest {
     }
 
     @Test
+    void strictVerificationAcceptsAnRdbFileAsTheFirstBase() throws IOException {
+        try (var node = node("no");
+                var peer = new RespClient(node.port())) {
+            peer.ask("SET counter 0");
+            peer.ask("SAVE");
+        }
+        for (int start = 1; start <= 2; start++) {
+            try (var node = TestServers.start(
+                            "--dir", directory.toString(), "--appendonly", "yes", "--aof-verify", "strict");
+                    var peer = new RespClient(node.port())) {
+                assertEquals(":" + start, peer.ask("INCR counter"));
+            }
+        }
+    }
+
+    @Test
     void anRdbFileBecomesTheBaseWithoutRoomForACopy() throws IOException {
         try (var node = node("no");
                 var peer = new RespClient(node.port())) {
