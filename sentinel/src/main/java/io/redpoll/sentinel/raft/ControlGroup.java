@@ -120,7 +120,7 @@ public final class ControlGroup implements AutoCloseable {
         var first = existing.isEmpty() ? Member.founders(founders) : existing;
         var id = self.founder().id();
         if (directory.hasData()) {
-            open(directory.peerId(), first);
+            open(directory.peerId(), first, /* isKnown= */ true);
         } else {
             create(existing.isEmpty() ? id : unique(id), first);
         }
@@ -158,15 +158,16 @@ public final class ControlGroup implements AutoCloseable {
     private synchronized void create(String id, List<Peer> firstPeers) throws IOException {
         requireOpen();
         directory.create(id);
-        open(id, firstPeers);
+        open(id, firstPeers, /* isKnown= */ false);
     }
 
-    private synchronized void open(String id, List<Peer> firstPeers) throws IOException {
+    private synchronized void open(String id, List<Peer> firstPeers, boolean isKnown) throws IOException {
         requireOpen();
         var own = new Peer(id, self);
         var transport = new RaftTransport(channels, timing.electionMsMax);
         transport.moved(own);
-        instance = new RaftInstance(directory.path(), own, firstPeers, peerServer, transport, timing, shown.ofNewLog());
+        instance = new RaftInstance(
+                directory.path(), own, firstPeers, isKnown, peerServer, transport, timing, shown.ofNewLog());
         suspendedIn = null;
         if (recovery.getState() == Thread.State.NEW) {
             recovery.start();
@@ -209,7 +210,7 @@ public final class ControlGroup implements AutoCloseable {
         var members = suspendedIn;
         if (former != null && members != null) {
             directory.restoreEmptyVote(former.term());
-            open(former.id, former.firstPeers);
+            open(former.id, former.firstPeers, /* isKnown= */ true);
             members.forEach(this::moved);
         }
     }

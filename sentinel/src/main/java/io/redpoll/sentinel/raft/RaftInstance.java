@@ -5,6 +5,7 @@ import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.peer.PeerServices;
 import io.redpoll.sentinel.state.StateLimits;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,10 +57,13 @@ final class RaftInstance implements AutoCloseable {
 
     /// @param firstPeers the founders of the group if `self` is among them. Any other sentinel gets the members from
     ///     the group, and does not vote before that
+    /// @param isKnown whether this member has run before. It then starts only with its files, because a member that
+    ///     has forgotten its votes and entries must not keep its id
     RaftInstance(
             Path directory,
             Peer self,
             List<Peer> firstPeers,
+            boolean isKnown,
             PeerServer peerServer,
             RaftTransport transport,
             ControlGroup.Timing timing,
@@ -71,11 +75,10 @@ final class RaftInstance implements AutoCloseable {
         RaftIds.PROCESS.add(id);
         PrivateFiles.createDirectories(directory);
         machine.listen(listener);
-        var files = new RaftDirectory(directory);
-        machine.listen(new PrivateLog(files.groupDirectory()));
-        boolean isKnown = files.hasData();
+        machine.listen(new PrivateLog(new RaftDirectory(directory).groupDirectory()));
         var founders = firstPeers.contains(self) ? firstPeers : List.<Peer>of();
-        var properties = properties(directory, timing, !isKnown && founders.size() == 1);
+        var properties = properties(timing, !isKnown && founders.size() == 1);
+        RaftServerConfigKeys.setStorageDir(properties, storageDirectories(directory, isKnown));
         var parameters = RaftTransportType.select(transport, properties);
         server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(id))
@@ -94,6 +97,14 @@ final class RaftInstance implements AutoCloseable {
         service = peerServer.offer(own);
         started.complete(null);
         client = new GroupClient(transport);
+    }
+
+    /// If Ratis has one directory and cannot list it, for instance without a free file descriptor, it deletes the log
+    /// and starts anew. With a second directory, which never exists, it fails instead.
+    private static List<File> storageDirectories(Path directory, boolean isKnown) {
+        return isKnown
+                ? List.of(directory.toFile(), directory.resolve("absent").toFile())
+                : List.of(directory.toFile());
     }
 
     private static void start(RaftServer server, Path directory) throws IOException {
@@ -117,11 +128,10 @@ final class RaftInstance implements AutoCloseable {
     }
 
     /// @param isAlone whether this member founds a group of one, in which no other member can become the leader
-    private static RaftProperties properties(Path directory, ControlGroup.Timing timing, boolean isAlone) {
+    private static RaftProperties properties(ControlGroup.Timing timing, boolean isAlone) {
         var properties = new RaftProperties();
         var min = TimeDuration.valueOf(timing.electionMsMin(), TimeUnit.MILLISECONDS);
         var max = TimeDuration.valueOf(timing.electionMsMax(), TimeUnit.MILLISECONDS);
-        RaftServerConfigKeys.setStorageDir(properties, List.of(directory.toFile()));
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, min);
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, max);
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, isAlone ? TimeDuration.ONE_MILLISECOND : min);

@@ -309,6 +309,26 @@ class ControlGroupTest {
         }
     }
 
+    /// To Ratis, a directory that it cannot list for lack of file descriptors looks like an empty one.
+    @Test
+    void memberDoesNotResumeWithoutItsLog() throws Exception {
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            var group = member.group;
+            group.propose(joining("first"));
+            var log = group.directory().groupDirectory();
+
+            synchronized (group) { // keeps the periodic check from resuming it first
+                group.suspend();
+                var hidden = Files.move(log, directory.resolve("hidden"));
+                assertThrows(IOException.class, group::resume);
+                Files.move(hidden, log);
+            }
+
+            Await.until("it has caught up", () -> group.leads() && !group.isBehind());
+            assertEquals("first", group.state().sentinels().getFirst().getId());
+        }
+    }
+
     @Test
     @Needs(Need.ROOT)
     @Rotates
