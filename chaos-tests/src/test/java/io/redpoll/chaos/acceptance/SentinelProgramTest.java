@@ -44,6 +44,8 @@ class SentinelProgramTest {
                 home.resolve("sentinel.conf"), "port %d\nbind 127.0.0.1\ndir %s\n".formatted(sentinel.port(), home));
         servers.add(sentinel, List.of(Programs.sentinel(), file.toString()));
         servers.start();
+        assertEquals(new Wire.Failure("ERR No shutdown in progress."), Wire.ask(sentinel, "SHUTDOWN", "ABORT"));
+        assertEquals(new Wire.Failure("ERR syntax error"), Wire.ask(sentinel, "SHUTDOWN", "LATER"));
         assertThrows(IOException.class, () -> Wire.ask(sentinel, "SHUTDOWN"));
         assertEquals(0, servers.server(sentinel).awaitExit(PATIENCE));
     }

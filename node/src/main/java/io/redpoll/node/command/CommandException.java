@@ -269,6 +269,7 @@ public final class CommandException extends RuntimeException {
                     + " Please check the Redis logs for details about the RDB error.");
     public static final CommandException DISK_FULL =
             new CommandException("MISCONF Errors writing to the AOF file: No space left on device");
+    public static final CommandException NO_SHUTDOWN = error("No shutdown in progress.");
     public static final CommandException SAVE_IN_PROGRESS = error("Background save already in progress");
     public static final CommandException SNAPSHOT_IN_PROGRESS =
             error("Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to"

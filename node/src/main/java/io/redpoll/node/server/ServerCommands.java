@@ -19,7 +19,6 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.metrics.Clock;
-import io.redpoll.node.server.Shutdown.Saving;
 import io.redpoll.node.store.Keyspace;
 
 /// Commands for the server as a whole: INFO, TIME, FLUSHALL, SHUTDOWN and so on.
@@ -134,46 +133,23 @@ public final class ServerCommands implements Family {
     /// saving the data failed, unless FORCE is given. ABORT replies with OK, or with an error if no shutdown is in
     /// progress.
     void shutdown(Call call) {
-        boolean save = false;
-        boolean noSave = false;
-        boolean now = false;
-        boolean force = false;
-        boolean abort = false;
-        var options = call.optionsFrom(1);
-        while (options.next()) {
-            if (options.is("SAVE") && !noSave) {
-                save = true;
-            } else if (options.is("NOSAVE") && !save) {
-                noSave = true;
-            } else if (options.is("NOW")) {
-                now = true;
-            } else if (options.is("FORCE")) {
-                force = true;
-            } else if (options.is("ABORT")) {
-                abort = true;
-            } else {
-                throw SYNTAX;
-            }
-        }
-        if (abort && (save || noSave || now || force)) {
-            throw SYNTAX;
-        }
-        if (!abort) {
-            end(call, save ? Saving.YES : noSave ? Saving.NO : Saving.AS_CONFIGURED, now, force);
+        var options = ShutdownOptions.of(call);
+        if (!options.abort()) {
+            end(call, options);
         } else if (shutdown.abort()) {
             call.reply().ok();
         } else {
-            throw CommandException.error("No shutdown in progress.");
+            throw CommandException.NO_SHUTDOWN;
         }
     }
 
-    private void end(Call call, Saving saving, boolean now, boolean force) {
+    private void end(Call call, ShutdownOptions options) {
         var session = call.session();
         session.await(() -> {});
         shutdown.begin(
-                saving,
-                now,
-                force,
+                options.saving(),
+                options.now(),
+                options.force(),
                 () -> session.connection().execute(() -> session.replyAndWake(reply -> reply.error(SHUTDOWN_FAILED))));
     }
 }

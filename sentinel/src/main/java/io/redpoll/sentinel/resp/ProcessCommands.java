@@ -9,9 +9,11 @@ import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
+import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.server.Info;
+import io.redpoll.node.server.ShutdownOptions;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -57,13 +59,18 @@ final class ProcessCommands implements Family {
         names.forEach(name -> call.reply().bulk(name));
     }
 
-    final Command shutdownCommand = runs("shutdown [NOSAVE|SAVE] [NOW] [FORCE]", ADMIN, NOSCRIPT, LOADING, STALE)
+    final Command shutdownCommand = runs(
+                    "shutdown [NOSAVE|SAVE] [NOW] [FORCE] [ABORT]", ADMIN, NOSCRIPT, LOADING, STALE)
             .does("Stops the sentinel.")
             .since("2.8.4", "O(1)")
             .by(this::shutdown);
 
-    /// Sends no reply, because the connection ends with the process.
+    /// Sends no reply, because the connection ends with the process. ABORT always fails, because a sentinel stops at
+    /// once.
     void shutdown(Call call) {
+        if (ShutdownOptions.of(call).abort()) {
+            throw CommandException.NO_SHUTDOWN;
+        }
         call.session().await(() -> {});
         shutdown.run();
     }
