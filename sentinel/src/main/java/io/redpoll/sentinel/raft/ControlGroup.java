@@ -183,6 +183,15 @@ public final class ControlGroup implements AutoCloseable {
         return running == null || suspendedIn != null ? null : running.machine.logFailure();
     }
 
+    /// Whether this member is a candidate, but has not asked for a vote for `ms`. That is also true for a moment when
+    /// an election begins.
+    boolean isSilentCandidate(long ms) {
+        var running = instance;
+        return running != null
+                && running.isCandidate()
+                && System.nanoTime() - running.transport.askedForVoteAtNs() > TimeUnit.MILLISECONDS.toNanos(ms);
+    }
+
     /// Whether Ratis keeps much heap that only a restart of this member frees.
     boolean retainsMuchHeap() {
         var running = instance;

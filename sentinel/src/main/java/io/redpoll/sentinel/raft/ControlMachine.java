@@ -18,15 +18,18 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
@@ -60,6 +63,9 @@ final class ControlMachine extends BaseStateMachine {
 
     private volatile @Nullable Throwable logFailure;
 
+    /// Null before the start.
+    private volatile @Nullable RaftStorageDirectory files;
+
     /// @param leave ends this sentinel's membership; must not block
     ControlMachine(Runnable leave) {
         this.leave = leave;
@@ -83,8 +89,22 @@ final class ControlMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.STARTING);
         super.initialize(server, groupId, raftStorage);
         storage.init(raftStorage);
+        files = raftStorage.getStorageDir();
+        requireMembersLoaded(server.getDivision(groupId).getRaftConf());
         load();
         getLifeCycle().transition(LifeCycle.State.RUNNING);
+    }
+
+    /// If Ratis cannot read the members, for instance without a free file descriptor, it uses the founders instead.
+    private void requireMembersLoaded(RaftConfiguration members) throws IOException {
+        var file = RaftDirectory.membersFile(files().getRoot().toPath());
+        if (members.getLogEntryIndex() < 0 && file.toFile().length() > 0) {
+            throw new IOException("cannot read " + file);
+        }
+    }
+
+    private RaftStorageDirectory files() {
+        return Objects.requireNonNull(files);
     }
 
     /// Called while another sentinel's snapshot is being installed, because the log does not contain all entries that
@@ -98,7 +118,12 @@ final class ControlMachine extends BaseStateMachine {
     /// Called when that snapshot is in place.
     @Override
     public void reinitialize() throws IOException {
-        load();
+        try {
+            load();
+        } catch (IOException unreadable) {
+            notifyLogFailed(unreadable, null);
+            throw unreadable;
+        }
         getLifeCycle().transition(LifeCycle.State.STARTING);
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
@@ -106,6 +131,7 @@ final class ControlMachine extends BaseStateMachine {
     private void load() throws IOException {
         var latest = storage.loadLatestSnapshot();
         if (latest == null) {
+            requireNoSnapshot();
             return;
         }
         var before = state;
@@ -114,6 +140,15 @@ final class ControlMachine extends BaseStateMachine {
         }
         setLastAppliedTermIndex(latest.getTermIndex());
         tell(before, state, ControlEntry.getDefaultInstance(), true);
+    }
+
+    /// To Ratis, snapshots that it cannot read look like none.
+    private void requireNoSnapshot() throws IOException {
+        var directory = files().getStateMachineDir();
+        var names = directory.list();
+        if (names == null || Stream.of(names).anyMatch(SimpleStateMachineStorage.SNAPSHOT_REGEX.asMatchPredicate())) {
+            throw new IOException("cannot read the snapshots in " + directory);
+        }
     }
 
     @Override

@@ -119,7 +119,7 @@ final class LogCheck {
 
     /// Ratis leaves the file empty on a full disk. It then takes the members from the log.
     private void readMembers() throws IOException {
-        file = group.resolve("current").resolve("raft-meta.conf");
+        file = RaftDirectory.membersFile(group);
         if (Files.exists(file) && (Files.size(file) > 0 || !hasMembersInLog)) {
             var members = LogEntryProto.parseFrom(Files.readAllBytes(file))
                     .getConfigurationEntry()

@@ -6,8 +6,9 @@ import java.nio.file.Path;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Restarts the Raft member after its disk was full or has failed. After a failed write to its log, Ratis never writes
-/// again, and after a vote that it could not save, it stays a candidate without asking for votes.
+/// Restarts the Raft member after its disk was full or has failed, or no file descriptor was free. After a failed
+/// write to its log, Ratis never writes again, and after a vote that it could not save, it stays a candidate without
+/// asking for votes.
 ///
 /// Also restarts it if Ratis retains much heap, as after very many elections: it keeps a list of members for each.
 final class LogRecovery implements PeriodicCheck {
@@ -17,9 +18,13 @@ final class LogRecovery implements PeriodicCheck {
     /// Enough for a new segment of the log, a vote and a snapshot.
     private static final long ROOM_BYTES = 256 << 10;
 
+    /// A candidate that works asks for votes once in each election timeout.
+    private static final long SILENT_ELECTIONS_MAX = 3;
+
     private final ControlGroup group;
     private final Path directory;
     private boolean wasFull;
+    private boolean wasSilent;
     private boolean isFailureLogged;
 
     LogRecovery(ControlGroup group, Path directory) {
@@ -43,11 +48,16 @@ final class LogRecovery implements PeriodicCheck {
                     "This sentinel cannot write its Raft log, and leaves the decisions to the others until it can: {0}",
                     ErrorText.of(failure));
         }
-        boolean mayBeStuck = wasFull && !isFull && group.leader().isEmpty();
+        boolean isSilent =
+                group.isSilentCandidate(SILENT_ELECTIONS_MAX * group.timing().electionMsMax());
+        boolean mayBeStuck = !isFull
+                && (wasFull || (wasSilent && isSilent))
+                && group.leader().isEmpty();
         if (failure != null || mayBeStuck || group.retainsMuchHeap()) {
             group.suspend();
         }
         wasFull = isFull;
+        wasSilent = isSilent;
         if (!isFull) {
             resume();
         }

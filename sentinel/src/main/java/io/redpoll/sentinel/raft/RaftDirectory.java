@@ -58,6 +58,10 @@ public record RaftDirectory(Path path) {
         return groupDirectory.resolve("current").resolve("raft-meta");
     }
 
+    static Path membersFile(Path groupDirectory) {
+        return groupDirectory.resolve("current").resolve("raft-meta.conf");
+    }
+
     /// Moves the data out of the way if one of its files is damaged. This sentinel then starts like one that has lost
     /// its disk.
     ///

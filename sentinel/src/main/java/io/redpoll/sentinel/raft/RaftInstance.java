@@ -173,6 +173,10 @@ final class RaftInstance implements AutoCloseable {
         return info.getCurrentTerm();
     }
 
+    boolean isCandidate() {
+        return info.isCandidate();
+    }
+
     /// Stops this member. This runs on another thread, because Ratis waits for the caller's thread while it closes, and
     /// only after the start is complete.
     private void leave() {

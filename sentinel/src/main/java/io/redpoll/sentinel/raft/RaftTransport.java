@@ -70,6 +70,7 @@ final class RaftTransport implements RaftServerRpc {
     private final Map<String, Member> moved = new ConcurrentHashMap<>();
     private final Map<String, GrowingTimeout> followerTimeouts = new ConcurrentHashMap<>();
     private volatile @Nullable RaftService own;
+    private volatile long askedForVoteAtNs = System.nanoTime();
 
     /// @param serverMsMax the timeout for votes, and the usual one for log entries
     RaftTransport(Function<Member, Channel> channels, int serverMsMax) {
@@ -113,6 +114,7 @@ final class RaftTransport implements RaftServerRpc {
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto vote) throws IOException {
+        askedForVoteAtNs = System.nanoTime();
         var service = own;
         if (service != null && !vote.getPreVote()) {
             service.admitCandidacy(vote.getCandidateTerm());
@@ -124,6 +126,11 @@ final class RaftTransport implements RaftServerRpc {
             service.admitVote(reply);
         }
         return reply;
+    }
+
+    /// When this member last asked for a vote, or else when it started, by [System#nanoTime()].
+    long askedForVoteAtNs() {
+        return askedForVoteAtNs;
     }
 
     @Override

@@ -20,18 +20,21 @@ import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.SmallDisk;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -40,6 +43,8 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ControlGroupTest {
     private static final Member SELF = new Member("127.0.0.1", Ports.take(3));
@@ -326,6 +331,58 @@ class ControlGroupTest {
 
             Await.until("it has caught up", () -> group.leads() && !group.isBehind());
             assertEquals("first", group.state().sentinels().getFirst().getId());
+        }
+    }
+
+    /// A directory in the place of a file fails like a lack of file descriptors.
+    @ParameterizedTest
+    @ValueSource(strings = {".conf", ".md5"})
+    void memberDoesNotResumeWithoutItsMembersOrItsSnapshot(String ending) throws Exception {
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            var group = member.group;
+            group.propose(joining("first"));
+
+            synchronized (group) { // keeps the periodic check from resuming it first
+                group.suspend();
+                Path file;
+                try (var files = Files.walk(group.directory().groupDirectory())) {
+                    file = files.filter(path -> path.toString().endsWith(ending))
+                            .findFirst()
+                            .orElseThrow();
+                }
+                var hidden = Files.move(file, directory.resolve("hidden"));
+                var filler = Files.createFile(Files.createDirectory(file).resolve("filler"));
+                assertThrows(IOException.class, group::resume);
+                Files.delete(filler);
+                Files.move(hidden, file, StandardCopyOption.REPLACE_EXISTING);
+                group.resume();
+            }
+
+            assertTrue(group.propose(joining("second")).getAccepted());
+        }
+    }
+
+    @Test
+    @Needs(TIME)
+    void candidateTriesAgainAfterItCouldNotSaveItsVote() throws Exception {
+        var other = new Member("127.0.0.1", Ports.take());
+        var members = List.of(SELF, other);
+        var files =
+                new RaftDirectory(directory.resolve("sentinel-" + SELF.port()).resolve("raft"));
+        var temporaryVote = new File(RaftDirectory.voteFile(files.groupDirectory()) + ".tmp");
+        var isBlocked = new AtomicBoolean();
+        Consumer<Member> blockFirstVote = _ -> {
+            if (!isBlocked.get()) {
+                isBlocked.set(temporaryVote.mkdir());
+            }
+        };
+        Consumer<Member> neverAsk = _ -> {
+            throw Status.UNAVAILABLE.asRuntimeException();
+        };
+        try (var _ = new TestMember(directory, other, members, neverAsk);
+                var candidate = new TestMember(directory, SELF, members, blockFirstVote)) {
+            Await.until("it leads", candidate.group::leads);
+            assertTrue(isBlocked.get());
         }
     }
 
