@@ -33,11 +33,14 @@ class HostLocaleTest {
     }
 
     @Test
-    void numbersHaveAsciiDigitsInArabic(LocalServers servers) throws IOException {
-        var node = start(servers, "ar_EG");
-        assertEquals("OK", Wire.ask(node, "SET", "k", "v"));
-        var info = String.valueOf(Wire.ask(node, "INFO", "everything"));
-        assertTrue(info.chars().allMatch(character -> character < 128), info);
+    void replicasAreListedWithAsciiDigitsInPersian(LocalServers servers) throws IOException {
+        var node = start(servers, "fa_IR");
+        try (var replica = new Wire(node)) {
+            assertEquals("OK", replica.ask("REPLCONF", "listening-port", "1234"));
+            assertTrue(replica.text("PSYNC", "?", "-1").startsWith("FULLRESYNC"));
+            var info = String.valueOf(Wire.ask(node, "INFO", "replication"));
+            assertTrue(info.contains("port=1234,"), info);
+        }
     }
 
     private static ClusterServer start(LocalServers servers, String language, String... options) throws IOException {
