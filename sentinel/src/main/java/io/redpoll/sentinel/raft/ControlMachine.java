@@ -27,6 +27,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
@@ -98,7 +99,8 @@ final class ControlMachine extends BaseStateMachine {
     /// If Ratis cannot read the members, for instance without a free file descriptor, it uses the founders instead.
     private void requireMembersLoaded(RaftConfiguration members) throws IOException {
         var file = RaftDirectory.membersFile(files().getRoot().toPath());
-        if (members.getLogEntryIndex() < 0 && file.toFile().length() > 0) {
+        if (members.getLogEntryIndex() == RaftLog.INVALID_LOG_INDEX
+                && file.toFile().length() > 0) {
             throw new IOException("cannot read " + file);
         }
     }

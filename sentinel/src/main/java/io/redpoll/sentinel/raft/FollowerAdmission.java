@@ -260,6 +260,8 @@ final class FollowerAdmission {
         var request = RaftMessages.parse(InstallSnapshotRequestProto.getDefaultInstance(), bytes);
         RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
         var members = request.getLastRaftConfigurationLogEntryProto();
+        RaftMessages.checkCounter(members.getTerm());
+        RaftMessages.checkCounter(members.getIndex());
         checkMembers(members.getConfigurationEntry());
         checkState(fileOf(request));
         if (!memberLists.hasRoom() || division().getStateMachine().getLifeCycleState() != LifeCycle.State.RUNNING) {

@@ -127,6 +127,9 @@ class ForgedMessagesTest {
                 "cannot use",
                 () -> install(UUID.randomUUID().toString(), newer.build().toByteArray()));
         assertRefused("file name", () -> install("x/../../elsewhere", valid));
+        assertRefused(
+                "term or index",
+                () -> install(UUID.randomUUID().toString(), valid, members().setIndex(-2), 1));
 
         install(UUID.randomUUID().toString(), valid);
         Await.until("it is loaded", () -> member.group.state().sentinels().size() == 1);
