@@ -14,8 +14,8 @@ import java.util.function.IntFunction;
 /// ```
 ///
 /// The chunk's id is that of its first entry; the ids of all entries are stored relative to it. It is stored beside the
-/// reference to the chunk. A deleted entry is only marked, and stays until all entries of its chunk are deleted. This
-/// class defines the layout; the caller owns the block.
+/// reference to the chunk. A deleted entry is only marked, and stays until its chunk is freed or compacted. This class
+/// defines the layout; the caller owns the block.
 final class StreamChunk {
     static final int DELETED = 1;
     static final int SAME_FIELDS = 2;
@@ -149,7 +149,7 @@ final class StreamChunk {
         Listpack.insert(chunk, Listpack.end(chunk), text);
     }
 
-    /// The size of the chunk's block. Deletions do not change it, so they never need memory to move the chunk.
+    /// The size of the chunk's block. Marking entries as deleted does not change it, and so needs no memory.
     static int blockBytes(long chunk) {
         return blockBytes(chunk, live(chunk) + deleted(chunk));
     }
@@ -179,5 +179,61 @@ final class StreamChunk {
     /// @param entry the listpack entry that holds the stream entry's flags
     static void delete(long chunk, long entry) {
         Listpack.replace(chunk, entry, Listpack.number(entry) | DELETED);
+    }
+
+    /// How many bytes [#compact(long)] would remove from the entries and the names.
+    static long unusedBytes(long chunk) {
+        long names = Listpack.number(names(chunk));
+        long first = skip(names(chunk), names + 2);
+        long unused = 0;
+        boolean usesNames = false;
+        for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
+            next = skip(entry, elements(entry, names));
+            long flags = Listpack.number(entry);
+            unused += (flags & DELETED) != 0 ? next - entry : 0;
+            usesNames |= flags == SAME_FIELDS;
+        }
+        return usesNames
+                ? unused
+                : unused + first - names(chunk) - Listpack.entryBytes(1) - 2L * Listpack.entryBytes(0);
+    }
+
+    /// Removes the deleted entries. If no other entry has the names of the master entry, they are replaced by one short
+    /// name, because the format needs one.
+    static void compact(long chunk) {
+        setCounts(chunk, live(chunk), 0);
+        int names = (int) Listpack.number(names(chunk));
+        boolean usesNames = false;
+        long entry = skip(names(chunk), names + 2L);
+        while (Listpack.orNone(entry) != 0) {
+            long flags = Listpack.number(entry);
+            if ((flags & DELETED) != 0) {
+                Listpack.remove(chunk, entry, elements(entry, names));
+            } else {
+                usesNames |= flags == SAME_FIELDS;
+                entry = skip(entry, elements(entry, names));
+            }
+        }
+        if (!usesNames) {
+            Listpack.remove(chunk, Listpack.next(names(chunk)), names);
+            Listpack.replace(chunk, names(chunk), 1);
+            Listpack.insert(chunk, Listpack.next(names(chunk)), 0);
+        }
+    }
+
+    /// The number of listpack entries in a stream entry.
+    ///
+    /// @param names the number of names in the master entry
+    private static int elements(long entry, long names) {
+        boolean isSame = (Listpack.number(entry) & SAME_FIELDS) != 0;
+        return (int) (isSame ? names + 4 : 2 * Listpack.number(skip(entry, 3)) + 5);
+    }
+
+    private static long skip(long from, long elements) {
+        long at = from;
+        for (long i = 0; i < elements; i++) {
+            at += Listpack.bytesOf(at);
+        }
+        return at;
     }
 }

@@ -2,6 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
+import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -380,9 +381,36 @@ public final class Streams {
         long live = StreamChunk.live(chunk) - count;
         if (live == 0) {
             removeChunk();
-        } else {
-            StreamChunk.setCounts(chunk, live, StreamChunk.deleted(chunk) + count);
+            return;
         }
+        StreamChunk.setCounts(chunk, live, StreamChunk.deleted(chunk) + count);
+        if (isReplaying()) {
+            compactIfMostlyUnused();
+        }
+    }
+
+    /// A replay can divide the entries into other chunks than the original stream had. A deleted entry that was freed
+    /// there with its chunk must not stay here. Other streams keep their deleted entries, so that approximate
+    /// trimming removes the same entries as in Redis.
+    private void compactIfMostlyUnused() {
+        long unused = StreamChunk.unusedBytes(chunk);
+        if (2 * unused <= Listpack.bytes(chunk)) {
+            return;
+        }
+        long bytes = StreamChunk.blockBytes(chunk, StreamChunk.live(chunk)) - unused;
+        if (!StreamRoot.hasTree(root())) {
+            StreamChunk.compact(chunk);
+            resizeChunk(bytes);
+            return;
+        }
+        long before = StreamChunk.blockBytes(chunk);
+        long smaller = cache.allocate(bytes); // first, because it may fail
+        StreamChunk.compact(chunk);
+        assert StreamChunk.blockBytes(chunk) == bytes;
+        Memory.copy(chunk, smaller, Listpack.bytes(chunk));
+        tree.replaceItem(StreamRoot.chunks(root()), chunkMs, chunkSeq, chunk, smaller);
+        cache.free(chunk, before);
+        chunk = smaller;
     }
 
     private void removeChunk() {

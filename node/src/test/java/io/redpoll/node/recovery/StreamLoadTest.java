@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A stream is not larger after a load. Otherwise a node with a memory limit might not start again.
 class StreamLoadTest {
@@ -44,6 +46,29 @@ class StreamLoadTest {
             for (int i = 0; i < 400; i++) {
                 client.ask("XADD s IDMP p " + i + LONG_NAME + " MAXLEN 1 * f v");
             }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 300})
+    void replayFreesDeletedEntriesThatHadTheirOwnChunks(int entries) throws IOException {
+        assertNoGrowthInRestart("yes", client -> {
+            client.ask("CONFIG SET stream-node-max-entries 1");
+            for (int i = 1; i <= entries; i++) {
+                client.ask("XADD s " + i + "-1 " + LONG_NAME + " v");
+                client.ask("XADD s " + i + "-2 f v");
+                client.ask("XADD s " + i + "-3 f " + LONG_NAME);
+                client.ask("XDEL s " + i + "-1 " + i + "-3");
+            }
+        });
+    }
+
+    @Test
+    void replayFreesTrimmedEntriesThatHadTheirOwnChunks() throws IOException {
+        assertNoGrowthInRestart("yes", client -> {
+            client.ask("CONFIG SET stream-node-max-entries 1");
+            client.ask("XADD s * f " + LONG_NAME);
+            client.ask("XADD s MAXLEN 1 * f v");
         });
     }
 
