@@ -23,6 +23,12 @@ final class StreamChunk {
     /// The count of numbers in the master entry.
     static final int MASTER_NUMBERS = 4;
 
+    /// The end of a master entry with one name, which the format requires.
+    private static final int[] SMALLEST_NAMES = {1, 0, 0};
+
+    /// An entry with the chunk's id and one field of its own.
+    private static final int[] SMALLEST_DELETED_ENTRY = {DELETED, 0, 0, 1, 0, 0, 6};
+
     private StreamChunk() {}
 
     /// Number of entries that are not deleted.
@@ -145,6 +151,12 @@ final class StreamChunk {
         Listpack.insert(chunk, Listpack.end(chunk), number);
     }
 
+    private static void add(long chunk, int[] numbers) {
+        for (int number : numbers) {
+            add(chunk, number);
+        }
+    }
+
     private static void add(long chunk, Slice text) {
         Listpack.insert(chunk, Listpack.end(chunk), text);
     }
@@ -181,44 +193,70 @@ final class StreamChunk {
         Listpack.replace(chunk, entry, Listpack.number(entry) | DELETED);
     }
 
-    /// How many bytes [#compact(long)] would remove from the entries and the names.
-    static long unusedBytes(long chunk) {
+    /// The size of the block that [#compact(long, long)] writes.
+    static long compactBytes(long chunk) {
         long names = Listpack.number(names(chunk));
-        long first = skip(names(chunk), names + 2);
-        long unused = 0;
-        boolean usesNames = false;
+        long first = firstEntry(chunk);
+        long bytes = Listpack.EMPTY_BYTES + 2L * Listpack.entryBytes(live(chunk) + (isDeleted(first) ? 1 : 0));
+        bytes += isDeleted(first) ? numbersBytes(SMALLEST_DELETED_ENTRY) : 0;
+        bytes += usesNames(chunk) ? first - names(chunk) : numbersBytes(SMALLEST_NAMES);
         for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
             next = skip(entry, elements(entry, names));
-            long flags = Listpack.number(entry);
-            unused += (flags & DELETED) != 0 ? next - entry : 0;
-            usesNames |= flags == SAME_FIELDS;
+            bytes += isDeleted(entry) ? 0 : next - entry;
         }
-        return usesNames
-                ? unused
-                : unused + first - names(chunk) - Listpack.entryBytes(1) - 2L * Listpack.entryBytes(0);
+        return bytes;
     }
 
-    /// Removes the deleted entries. If no other entry has the names of the master entry, they are replaced by one short
-    /// name, because the format needs one.
-    static void compact(long chunk) {
-        setCounts(chunk, live(chunk), 0);
+    /// Writes a copy of a chunk without its deleted entries, and without names that no other entry uses. A deleted
+    /// first entry only loses its fields, because it has the chunk's id.
+    static void compact(long chunk, long target) {
         int names = (int) Listpack.number(names(chunk));
-        boolean usesNames = false;
-        long entry = skip(names(chunk), names + 2L);
-        while (Listpack.orNone(entry) != 0) {
-            long flags = Listpack.number(entry);
-            if ((flags & DELETED) != 0) {
-                Listpack.remove(chunk, entry, elements(entry, names));
-            } else {
-                usesNames |= flags == SAME_FIELDS;
-                entry = skip(entry, elements(entry, names));
+        long first = firstEntry(chunk);
+        Listpack.create(target);
+        add(target, live(chunk));
+        add(target, isDeleted(first) ? 1 : 0);
+        if (usesNames(chunk)) {
+            Listpack.append(target, names(chunk), first, names + 2);
+        } else {
+            add(target, SMALLEST_NAMES);
+        }
+        if (isDeleted(first)) {
+            add(target, SMALLEST_DELETED_ENTRY);
+        }
+        for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
+            int elements = elements(entry, names);
+            next = skip(entry, elements);
+            if (!isDeleted(entry)) {
+                Listpack.append(target, entry, next, elements);
             }
         }
-        if (!usesNames) {
-            Listpack.remove(chunk, Listpack.next(names(chunk)), names);
-            Listpack.replace(chunk, names(chunk), 1);
-            Listpack.insert(chunk, Listpack.next(names(chunk)), 0);
+    }
+
+    /// Whether an entry that is not deleted has the names of the master entry.
+    private static boolean usesNames(long chunk) {
+        long names = Listpack.number(names(chunk));
+        for (long entry = firstEntry(chunk); Listpack.orNone(entry) != 0; entry = skip(entry, elements(entry, names))) {
+            if (Listpack.number(entry) == SAME_FIELDS) {
+                return true;
+            }
         }
+        return false;
+    }
+
+    private static long firstEntry(long chunk) {
+        return skip(names(chunk), Listpack.number(names(chunk)) + 2);
+    }
+
+    private static boolean isDeleted(long entry) {
+        return (Listpack.number(entry) & DELETED) != 0;
+    }
+
+    private static long numbersBytes(int[] numbers) {
+        long bytes = 0;
+        for (int number : numbers) {
+            bytes += Listpack.entryBytes(number);
+        }
+        return bytes;
     }
 
     /// The number of listpack entries in a stream entry.

@@ -393,24 +393,23 @@ public final class Streams {
     /// there with its chunk must not stay here. Other streams keep their deleted entries, so that approximate
     /// trimming removes the same entries as in Redis.
     private void compactIfMostlyUnused() {
-        long unused = StreamChunk.unusedBytes(chunk);
-        if (2 * unused <= Listpack.bytes(chunk)) {
-            return;
-        }
-        long bytes = StreamChunk.blockBytes(chunk, StreamChunk.live(chunk)) - unused;
-        if (!StreamRoot.hasTree(root())) {
-            StreamChunk.compact(chunk);
-            resizeChunk(bytes);
-            return;
-        }
+        long bytes = StreamChunk.compactBytes(chunk);
         long before = StreamChunk.blockBytes(chunk);
-        long smaller = cache.allocate(bytes); // first, because it may fail
-        StreamChunk.compact(chunk);
-        assert StreamChunk.blockBytes(chunk) == bytes;
-        Memory.copy(chunk, smaller, Listpack.bytes(chunk));
-        tree.replaceItem(StreamRoot.chunks(root()), chunkMs, chunkSeq, chunk, smaller);
-        cache.free(chunk, before);
-        chunk = smaller;
+        if (2 * bytes > before) {
+            return;
+        }
+        long smaller = cache.allocate(bytes);
+        StreamChunk.compact(chunk, smaller);
+        assert StreamChunk.blockBytes(smaller) == bytes;
+        if (StreamRoot.hasTree(root())) {
+            tree.replaceItem(StreamRoot.chunks(root()), chunkMs, chunkSeq, chunk, smaller);
+            cache.free(chunk, before);
+            chunk = smaller;
+        } else {
+            Memory.copy(smaller, chunk, bytes);
+            cache.free(smaller, bytes);
+            resizeChunk(bytes);
+        }
     }
 
     private void removeChunk() {

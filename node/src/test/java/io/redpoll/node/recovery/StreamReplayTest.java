@@ -29,6 +29,20 @@ class StreamReplayTest {
     }
 
     @Test
+    void onlyEntryOfACompactedChunkIsFoundByItsId() throws IOException {
+        try (var node = node();
+                var peer = new RespClient(node.port())) {
+            peer.ask("XADD s 1-1 f " + "x".repeat(200));
+            peer.ask("XADD s 2-1 f y");
+            peer.ask("XDEL s 1-1");
+        }
+        try (var node = node();
+                var peer = new RespClient(node.port())) {
+            assertEquals(":1", peer.ask("XDEL s 2-1"));
+        }
+    }
+
+    @Test
     void aReplayLeavesTheSameEntriesAndTheSamePending() throws IOException {
         var random = new SplittableRandom(Seed.get());
         Map<String, String> before;
