@@ -58,7 +58,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     }
 
     AcceptedSockets(long descriptorsMax, HeapAccount queued, Runnable onRefusal) {
-        this.descriptorLimit = descriptorsMax - Math.min(DESCRIPTORS_RESERVED, descriptorsMax / 3);
+        this.descriptorLimit = descriptorLimit(descriptorsMax);
         this.queued = queued;
         this.onRefusal = onRefusal;
     }
@@ -85,8 +85,8 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     }
 
     /// The lowest number of the descriptors that clients must leave free.
-    long descriptorLimit() {
-        return descriptorLimit;
+    static long descriptorLimit(long descriptorsMax) {
+        return descriptorsMax - Math.min(DESCRIPTORS_RESERVED, descriptorsMax / 3);
     }
 
     /// Counts a socket that was closed without being served. Safe for any thread.

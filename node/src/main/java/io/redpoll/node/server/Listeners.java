@@ -61,9 +61,6 @@ final class Listeners implements AutoCloseable {
     /// The limit of Linux for `sun_path`.
     private static final int UNIX_PATH_BYTES_MAX = 107;
 
-    /// The kernel's buffers for the Unix socket may take this fraction of a memory limit.
-    private static final int UNIX_SHARE = 16;
-
     /// As in Redis. Each address takes a file descriptor.
     private static final int ADDRESSES_MAX = 16;
 
@@ -261,7 +258,7 @@ final class Listeners implements AutoCloseable {
             throw new IOException("unixsocket needs Linux");
         }
         Files.deleteIfExists(path);
-        var serve = MemoryCeiling.LIMIT_BYTES == 0 ? accept : acceptWithin(MemoryCeiling.LIMIT_BYTES / UNIX_SHARE);
+        Consumer<Channel> serve = MemoryCeiling.LIMIT_BYTES == 0 ? accept : this::acceptWithinBudget;
         var bootstrap = bootstrap(backlog, serve).channel(EpollServerDomainSocketChannel.class);
         var bound = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
                 ? bind(bootstrap, new DomainSocketAddress(path.toString()), "Unix socket " + path)
@@ -286,16 +283,13 @@ final class Listeners implements AutoCloseable {
         }
     }
 
-    private Consumer<Channel> acceptWithin(long bufferBytesMax) {
-        var budget = new UnixSocketBudget(bufferBytesMax, sockets.descriptorLimit());
-        return channel -> {
-            if (budget.tryAdmit((UnixChannel) channel)) {
-                accept.accept(channel);
-            } else {
-                sockets.countRefusal();
-                channel.close();
-            }
-        };
+    private void acceptWithinBudget(Channel channel) {
+        if (UnixSocketBudget.PROCESS.tryAdmit((UnixChannel) channel)) {
+            accept.accept(channel);
+        } else {
+            sockets.countRefusal();
+            channel.close();
+        }
     }
 
     /// For a path that is too long for the system. Redis binds a short relative path in any `dir`, because it changes

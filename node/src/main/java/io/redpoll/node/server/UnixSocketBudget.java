@@ -4,12 +4,15 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
+import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.net.SocketBuffers;
 import io.redpoll.proto.net.SocketDuplicate;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /// Limits the replies that the kernel keeps for clients of the Unix socket. Safe for any thread.
 ///
@@ -30,6 +33,13 @@ final class UnixSocketBudget {
     /// Connections, also closed ones, may have this fraction of the descriptors as their second ones.
     private static final int DESCRIPTOR_SHARE = 3;
 
+    /// The buffers may take this fraction of a memory limit.
+    private static final int MEMORY_SHARE = 16;
+
+    /// Closed connections outlast their server, which a sentinel replaces when it leaves a cluster.
+    static final UnixSocketBudget PROCESS = new UnixSocketBudget(
+            MemoryCeiling.LIMIT_BYTES / MEMORY_SHARE, AcceptedSockets.descriptorLimit(FileDescriptors.MAX));
+
     private final long bytesMax;
     private final long descriptorLimit;
 
@@ -40,7 +50,10 @@ final class UnixSocketBudget {
     @GuardedBy("this")
     private final Queue<Socket> closed = new ArrayDeque<>();
 
-    /// @param descriptorLimit see [AcceptedSockets#descriptorLimit()]
+    @GuardedBy("this")
+    private boolean isCheckScheduled;
+
+    /// @param descriptorLimit see [AcceptedSockets#descriptorLimit(long)]
     UnixSocketBudget(long bytesMax, long descriptorLimit) {
         long connectionsMax = Math.min(bytesMax / CONNECTION_BYTES, descriptorLimit / DESCRIPTOR_SHARE);
         this.bytesMax = connectionsMax * CONNECTION_BYTES;
@@ -51,9 +64,7 @@ final class UnixSocketBudget {
     ///
     /// @return false if there is no memory or no descriptor for it
     synchronized boolean tryAdmit(UnixChannel channel) {
-        for (int left = Math.min(CHECKS_MAX, closed.size()); left > 0; left--) {
-            releaseOrKeep(closed.remove());
-        }
+        checkClosed(CHECKS_MAX);
         if (usedBytes + CONNECTION_BYTES > bytesMax) {
             return false;
         }
@@ -80,10 +91,28 @@ final class UnixSocketBudget {
         releaseOrKeep(duplicate);
     }
 
+    /// The closed connections may have the descriptors that a new one would need.
+    private synchronized void checkOnSchedule() {
+        isCheckScheduled = false;
+        checkClosed(closed.size());
+    }
+
+    @GuardedBy("this")
+    private void checkClosed(int countMax) {
+        for (int left = Math.min(countMax, closed.size()); left > 0; left--) {
+            releaseOrKeep(closed.remove());
+        }
+    }
+
     @GuardedBy("this")
     private void releaseOrKeep(Socket duplicate) {
         if (SocketBuffers.unreadByPeer(duplicate) > 0) {
             closed.add(duplicate);
+            if (!isCheckScheduled) {
+                isCheckScheduled = true;
+                CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread)
+                        .execute(this::checkOnSchedule);
+            }
         } else {
             release(duplicate);
         }

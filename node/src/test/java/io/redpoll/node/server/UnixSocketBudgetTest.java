@@ -12,10 +12,13 @@ import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.UnixChannel;
 import io.redpoll.proto.net.EventLoops;
+import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 @EnabledOnOs(OS.LINUX)
 class UnixSocketBudgetTest {
+    private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+
     private final EventLoopGroup loop = EventLoops.make(1, Thread.ofPlatform().factory());
     private final BlockingQueue<UnixChannel> accepted = new LinkedBlockingQueue<>();
     private final List<SocketChannel> clients = new ArrayList<>();
@@ -80,6 +85,34 @@ class UnixSocketBudgetTest {
         clients.getFirst().close();
 
         assertTrue(budget.tryAdmit(connect()));
+    }
+
+    @Test
+    void descriptorOfAClosedConnectionIsFreedWithoutANewClient() throws Exception {
+        var channel = connect();
+        var socket =
+                Files.readSymbolicLink(DESCRIPTORS.resolve("" + channel.fd().intValue()));
+        floodAndClose(channel);
+        assertTrue(isOpen(socket));
+
+        clients.getFirst().close();
+
+        Await.until("the socket is closed", () -> !isOpen(socket));
+    }
+
+    private static boolean isOpen(Path socket) throws IOException {
+        try (var descriptors = Files.newDirectoryStream(DESCRIPTORS)) {
+            for (var descriptor : descriptors) {
+                try {
+                    if (Files.readSymbolicLink(descriptor).equals(socket)) {
+                        return true;
+                    }
+                } catch (NoSuchFileException closedMeanwhile) {
+                    // It is not open any more.
+                }
+            }
+        }
+        return false;
     }
 
     @Test
