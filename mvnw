@@ -3,8 +3,8 @@
 # It is taken through an installed `mvn` (and so through whatever registry that one is set up for),
 # or else from Apache's archive.
 set -e
-version=3.9.11
-sha512=bcfe4fe305c962ace56ac7b5fc7a08b87d5abd8b7e89027ab251069faebee516b0ded8961445d6d91ec1985dfe30f8153268843c89aa392733d1a3ec956c9978
+version=3.10.3
+sha512=7d3df2acfb4fd2a6e0e2bd19509e336484cc7c205e6c26bdba4cf5656a6513ee64d97e8de0350eb484b8e905c9b4b0058b9a14086293fed788599b593a3c16ff
 here=$(cd "$(dirname "$0")" && pwd)
 JAVA_HOME=$("$here/bin/java-home")
 export JAVA_HOME
