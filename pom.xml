@@ -30,45 +30,47 @@
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
         <!-- every version, in one block -->
-        <netty.version>4.2.18.Final</netty.version>
-        <grpc.version>1.83.0</grpc.version>
-        <protobuf.version>4.36.2</protobuf.version>
+        <netty.version>4.2.22.Final</netty.version>
+        <grpc.version>1.86.0</grpc.version>
+        <protobuf.version>4.37.1</protobuf.version>
+        <!-- 3.3.1 has no ratis-metrics-default -->
         <ratis.version>3.3.0</ratis.version>
-        <micrometer.version>1.17.2</micrometer.version>
+        <micrometer.version>1.18.1</micrometer.version>
         <picocli.version>4.7.7</picocli.version>
-        <slf4j.version>2.0.17</slf4j.version>
-        <gson.version>2.14.0</gson.version>
-        <bouncycastle.version>1.84</bouncycastle.version>
-        <jackson.version>2.20.1</jackson.version>
+        <slf4j.version>2.0.20</slf4j.version>
+        <gson.version>2.15.0</gson.version>
+        <bouncycastle.version>1.87</bouncycastle.version>
+        <jackson.version>3.3.1</jackson.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <jspecify.version>1.0.1</jspecify.version>
-        <error-prone-annotations.version>2.50.0</error-prone-annotations.version>
+        <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
         <junit.version>6.1.3</junit.version>
-        <archunit.version>1.4.1</archunit.version>
+        <archunit.version>1.5.1</archunit.version>
         <lincheck.version>3.7</lincheck.version>
         <jedis.version>8.0.2</jedis.version>
-        <lettuce.version>7.7.0.RELEASE</lettuce.version>
-        <redisson.version>4.7.0</redisson.version>
+        <lettuce.version>7.9.0.RELEASE</lettuce.version>
+        <redisson.version>4.9.0</redisson.version>
         <kubernetes-client.version>27.0.1</kubernetes-client.version>
-        <snakeyaml.version>2.6</snakeyaml.version>
-        <opensearch.version>3.9.0</opensearch.version>
+        <snakeyaml.version>2.7</snakeyaml.version>
+        <opensearch.version>3.10.1</opensearch.version>
         <testcontainers.version>2.0.5</testcontainers.version>
-        <selenium.version>4.53.0</selenium.version>
-        <spring-data-redis.version>4.1.2</spring-data-redis.version>
-        <errorprone.version>2.45.0</errorprone.version>
-        <nullaway.version>0.14.3</nullaway.version>
+        <selenium.version>4.55.0</selenium.version>
+        <spring-data-redis.version>4.2.1</spring-data-redis.version>
+        <errorprone.version>2.54.0</errorprone.version>
+        <nullaway.version>0.14.4</nullaway.version>
         <palantir.version>2.103.0</palantir.version>
-        <spotless.version>3.11.0</spotless.version>
+        <spotless.version>3.12.0</spotless.version>
         <protobuf-plugin.version>0.6.1</protobuf-plugin.version>
         <os-plugin.version>1.7.1</os-plugin.version>
-        <compiler-plugin.version>3.15.0</compiler-plugin.version>
-        <surefire.version>3.6.1</surefire.version>
-        <jar-plugin.version>3.5.0</jar-plugin.version>
+        <resources-plugin.version>3.5.0</resources-plugin.version>
+        <compiler-plugin.version>3.16.0</compiler-plugin.version>
+        <surefire.version>3.7.0</surefire.version>
+        <jar-plugin.version>3.5.1</jar-plugin.version>
         <dependency-plugin.version>3.11.0</dependency-plugin.version>
         <assembly-plugin.version>3.8.0</assembly-plugin.version>
-        <antrun-plugin.version>3.1.0</antrun-plugin.version>
-        <exec-plugin.version>3.6.2</exec-plugin.version>
-        <enforcer.version>3.7.0</enforcer.version>
+        <antrun-plugin.version>3.2.0</antrun-plugin.version>
+        <exec-plugin.version>3.8.1</exec-plugin.version>
+        <enforcer.version>3.8.0</enforcer.version>
         <jacoco.version>0.8.16</jacoco.version>
 
         <!-- more options for the JVMs that run tests -->
@@ -192,7 +194,7 @@
                 <version>${gson.version}</version>
             </dependency>
             <dependency>
-                <groupId>com.fasterxml.jackson.core</groupId>
+                <groupId>tools.jackson.core</groupId>
                 <artifactId>jackson-databind</artifactId>
                 <version>${jackson.version}</version>
             </dependency>
@@ -303,7 +305,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-resources-plugin</artifactId>
-                    <version>3.3.1</version>
+                    <version>${resources-plugin.version}</version>
                 </plugin>
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
@@ -356,6 +358,10 @@
                                     <version>[25,)</version>
                                     <message>Redpoll is built with JDK 25 or later: run ./mvnw, which finds one.</message>
                                 </requireJavaVersion>
+                                <requireMavenVersion>
+                                    <version>[3.10,)</version>
+                                    <message>Redpoll is built with Maven 3.10 or later: run ./mvnw, which fetches it.</message>
+                                </requireMavenVersion>
                             </rules>
                         </configuration>
                     </execution>
@@ -413,10 +419,11 @@
                         <artifactId>maven-compiler-plugin</artifactId>
                         <configuration>
                             <!-- FutureReturnValueIgnored: Netty's channels return a future from every call, mostly for nobody -->
+                            <!-- fallthrough: protoc generates such cases. Error Prone's FallThrough checks our own code -->
                             <compilerArgs>
                                 <arg>-XDcompilePolicy=simple</arg>
                                 <arg>--should-stop=ifError=FLOW</arg>
-                                <arg>-Xlint:all,-processing,-restricted,-serial,-classfile,-requires-automatic</arg>
+                                <arg>-Xlint:all,-fallthrough,-processing,-restricted,-serial,-classfile,-requires-automatic</arg>
                                 <arg>-Werror</arg>
                                 <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:StringConcatToTextBlock:OFF -Xep:NotJavadoc:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AvoidObjectArrays:OFF</arg>
                             </compilerArgs>

@@ -102,6 +102,7 @@ final class CompiledCodeRuntime {
                 : Operations.arithmetic(run, Op.UNM, value, value, register, register);
     }
 
+    @SuppressWarnings("ReferenceEquality") // scripts have only one false
     static boolean isTrue(@Nullable Object value) {
         return value != null && value != Boolean.FALSE;
     }

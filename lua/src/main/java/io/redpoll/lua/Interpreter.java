@@ -251,6 +251,7 @@ final class Interpreter {
 
     /// Executes the innermost function and those that it calls, until the number of calls is below `floor` or the
     /// coroutine yields.
+    @SuppressWarnings("ReferenceEquality") // scripts have only one false
     static void execute(LuaRun run, Coroutine coroutine, int floor) {
         var globals = run.globals();
         while (true) {

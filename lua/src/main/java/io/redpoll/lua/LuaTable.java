@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// of the array is then recomputed: it is the largest power of two for which more than half of the array would be used.
 ///
 /// A table belongs to one run, unless it is read-only: then all runs can share it.
+@SuppressWarnings("ReferenceEquality") // identity finds most keys, and marks the empty hash part
 public final class LuaTable {
     private static final int ARRAY_BITS_MAX = 26;
     private static final @Nullable Object[] NO_VALUES = new Object[0];

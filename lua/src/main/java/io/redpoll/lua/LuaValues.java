@@ -3,6 +3,7 @@ package io.redpoll.lua;
 import org.jspecify.annotations.Nullable;
 
 /// Type names, truth and raw equality of values. Nil is null, a number is always a Double, a boolean a Boolean.
+@SuppressWarnings("ReferenceEquality") // identity is the fast path, and the equality of tables
 public final class LuaValues {
     private LuaValues() {}
 

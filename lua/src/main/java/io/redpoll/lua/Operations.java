@@ -164,6 +164,7 @@ final class Operations {
         return callHandler(run, handler, value, null);
     }
 
+    @SuppressWarnings("ReferenceEquality") // a table equals itself without a metamethod
     static boolean equals(LuaRun run, @Nullable Object a, @Nullable Object b) {
         if (!(a instanceof LuaTable x) || !(b instanceof LuaTable y) || a == b) {
             return LuaValues.rawEquals(a, b);

@@ -41,26 +41,24 @@ public final class RedisScripts implements AutoCloseable {
         bulk(LuaString.of("0"));
         out.flush();
         String head = line();
-        switch (head.charAt(0)) {
+        return switch (head.charAt(0)) {
             case '$' -> {
                 int length = Integer.parseInt(head.substring(1));
                 if (length < 0) {
-                    return LuaString.of("nil");
+                    yield LuaString.of("nil");
                 }
                 byte[] bytes = in.readNBytes(length);
                 in.readNBytes(2);
-                return LuaString.wrap(bytes);
+                yield LuaString.wrap(bytes);
             }
             case '-' -> {
                 String message = head.substring(1)
                         .replaceFirst(" script: [0-9a-f]{40}, on @?.*$", "")
                         .replaceFirst("^ERR (Error compiling script \\(new function\\): )?", "");
-                return LuaString.wrap(("error: " + message).getBytes(StandardCharsets.ISO_8859_1));
+                yield LuaString.wrap(("error: " + message).getBytes(StandardCharsets.ISO_8859_1));
             }
-            default -> {
-                return LuaString.of(head);
-            }
-        }
+            default -> LuaString.of(head);
+        };
     }
 
     /// The strings in the table that a script returns. The arguments are its ARGV.

@@ -94,7 +94,7 @@ final class Deployment implements AutoCloseable {
         Objects.requireNonNull(nodes.remove(port)).close();
     }
 
-    /// The option that makes a sentinel monitor `mymaster`.
+    /// The option that makes a sentinel monitor a master under the name "mymaster".
     static String monitoring(int master, int quorum) {
         return " --sentinel monitor mymaster 127.0.0.1 " + master + " " + quorum;
     }

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.chaos.cluster.Chart;
 import io.redpoll.chaos.cluster.Programs;
 import io.redpoll.testing.Needs;
@@ -30,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
 
 /// The Helm chart in `deploy/chart`, and the files for `kubectl apply -k deploy/kubernetes`.
 @Needs(OTHER_PROGRAMS)
@@ -63,7 +63,7 @@ class ChartTest {
         var objects = objects(rendered("--values", values.toString()));
         assertTrue(objects.size() > 5, objects.toString());
         for (var object : objects) {
-            var kind = object.get("kind").asText();
+            var kind = object.get("kind").asString();
             if (!CUSTOM.contains(kind)) {
                 var model = Class.forName("io.kubernetes.client.openapi.models.V1" + kind);
                 assertDoesNotThrow(() -> read(model, object), object::toString);
@@ -96,9 +96,9 @@ class ChartTest {
         var manifests =
                 rendered("--values", CHART.resolve("ci/cluster-values.yaml").toString());
         var pod = object("Deployment", "redpoll-console", manifests).at("/spec/template/spec");
-        assertEquals("Always", pod.get("restartPolicy").asText());
-        assertEquals("768Mi", pod.at("/containers/0/resources/limits/memory").asText());
-        var script = pod.at("/containers/0/args/2").asText();
+        assertEquals("Always", pod.get("restartPolicy").asString());
+        assertEquals("768Mi", pod.at("/containers/0/resources/limits/memory").asString());
+        var script = pod.at("/containers/0/args/2").asString();
         assertTrue(script.contains("exec cluster-cli console --sentinels ") && script.contains(" --read-only"), script);
     }
 
@@ -115,7 +115,8 @@ class ChartTest {
                 .toList();
         assertEquals(7, environments.size(), "three shards, sentinels, console, backup and test");
         for (var environment : environments) {
-            assertTrue(environment.findValuesAsText("name").contains("redpoll-cluster-secret"), environment::toString);
+            assertTrue(
+                    environment.findValuesAsString("name").contains("redpoll-cluster-secret"), environment::toString);
         }
     }
 
@@ -131,7 +132,7 @@ class ChartTest {
                 Files.readString(monitoring.resolve("dashboard.json")),
                 object("ConfigMap", "redpoll-dashboard", manifests)
                         .at("/data/redpoll.json")
-                        .asText());
+                        .asString());
     }
 
     @ParameterizedTest
@@ -172,7 +173,7 @@ class ChartTest {
                 "" + portOfLast,
                 object("ConfigMap", "redpoll", manifests)
                         .at("/data/redpoll-shard-2-1.port")
-                        .asText());
+                        .asString());
     }
 
     /// HAProxy connects clients to the nodes by their DNS names, and the certificate is valid for these names.
@@ -184,7 +185,7 @@ class ChartTest {
                 object("StatefulSet", "redpoll", manifests).at("/spec/replicas").asInt();
         var configuration = object("ConfigMap", "redpoll-master", manifests)
                 .at("/data/haproxy.cfg")
-                .asText();
+                .asString();
         assertEquals(
                 IntStream.range(0, nodes)
                         .mapToObj(node ->
@@ -222,7 +223,7 @@ class ChartTest {
                 "architecture=standalone,auth.existingSecret=redpoll-password,backup.enabled=true,backup.keep=2");
         var script = object("CronJob", "redpoll-backup", manifests)
                 .at("/spec/jobTemplate/spec/template/spec/containers/0/args/2")
-                .asText()
+                .asString()
                 .replace("/backups", backups.toString())
                 .replace("redis-cli", "true");
         var outcome = Programs.run(LIMIT, "sh", "-ec", script);
@@ -254,7 +255,7 @@ class ChartTest {
         for (var object : objects(rendered("--values", values.toString()))) {
             for (var arguments : object.findValues("args")) {
                 var calls =
-                        CLUSTER_CLI.matcher(arguments.path(arguments.size() - 1).asText());
+                        CLUSTER_CLI.matcher(arguments.path(arguments.size() - 1).asString());
                 while (calls.find()) {
                     var usage = Programs.cli(LIMIT, calls.group(1), "--help").output();
                     assertTrue(usage.startsWith("Usage: cluster-cli " + calls.group(1)), calls.group());

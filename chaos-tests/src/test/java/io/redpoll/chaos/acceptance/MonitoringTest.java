@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.redpoll.chaos.ServersOfATest;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.LocalServers;
@@ -38,6 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /// The dashboard and the alerts in `deploy/monitoring`: real nodes and a real sentinel have every metric that they use.
 @ExtendWith(ServersOfATest.class)
@@ -139,10 +139,10 @@ class MonitoringTest {
         var dashboard =
                 new ObjectMapper().readTree(MONITORING.resolve("dashboard.json").toFile());
         for (var panel : dashboard.get("panels")) {
-            var title = panel.get("title").asText();
-            if (!panel.get("type").asText().equals("row")) {
-                assertTrue(panel.path("description").asText().endsWith("."), title);
-                assertFalse(panel.at("/fieldConfig/defaults/unit").asText().isEmpty(), title);
+            var title = panel.get("title").asString();
+            if (!panel.get("type").asString().equals("row")) {
+                assertTrue(panel.path("description").asString("").endsWith("."), title);
+                assertFalse(panel.at("/fieldConfig/defaults/unit").asString().isEmpty(), title);
             }
         }
     }
@@ -162,7 +162,7 @@ class MonitoringTest {
                 .valueToTree(new Yaml().load(Files.readString(COMPOSE.resolve("monitoring/prometheus.yaml"))))
                 .at("/scrape_configs/0/dns_sd_configs/0/names")
                 .valueStream()
-                .map(JsonNode::asText)
+                .map(JsonNode::asString)
                 .collect(Collectors.toCollection(TreeSet::new));
         var services = new TreeSet<String>();
         for (var file : List.of("single.yaml", "production.yaml", "sentinel.yaml", "cluster.yaml")) {

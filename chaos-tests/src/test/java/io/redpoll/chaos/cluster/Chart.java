@@ -2,8 +2,6 @@ package io.redpoll.chaos.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +9,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /// The Helm chart in `deploy/chart`, as Helm renders it.
 public final class Chart {
@@ -38,8 +38,8 @@ public final class Chart {
 
     public static JsonNode object(String kind, String name, String manifests) {
         return objects(manifests).stream()
-                .filter(object -> object.get("kind").asText().equals(kind)
-                        && object.at("/metadata/name").asText().equals(name))
+                .filter(object -> object.get("kind").asString().equals(kind)
+                        && object.at("/metadata/name").asString().equals(name))
                 .findFirst()
                 .orElseThrow();
     }

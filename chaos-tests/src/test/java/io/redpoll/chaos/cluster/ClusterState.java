@@ -23,7 +23,7 @@ record ClusterState(ClusterUnderTest cluster) {
 
     List<ClusterServer> masters() {
         return view().masters().stream()
-                .sorted(Comparator.comparing(
+                .sorted(Comparator.comparingInt(
                         entry -> new Topology(List.of(entry)).servedSlots().nextSetBit(0)))
                 .map(this::member)
                 .toList();

@@ -3,7 +3,6 @@ package io.redpoll.chaos.container;
 import static io.redpoll.testing.Need.DOCKER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.chaos.cluster.Chart;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
@@ -16,6 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /// The shell scripts in the pods of the Helm chart, which run in containers of the image under test.
 @Needs(DOCKER)
@@ -122,13 +122,13 @@ class ChartScriptsTest {
             var source = variable.path("valueFrom");
             // The password ends with a newline, as in a Secret that was created from a file.
             var value = source.has("secretKeyRef") ? PASSWORD + "\n" : source.has("fieldRef") ? pod : "";
-            words.addAll(List.of("--env", variable.get("name").asText() + "=" + value));
+            words.addAll(List.of("--env", variable.get("name").asString() + "=" + value));
         }
         for (var volume : volumes) {
             words.addAll(List.of("--volume", volume + (volume.equals(BACKUPS) ? ":/backups" : ":/data")));
         }
         words.add(Docker.image());
-        container.get("args").forEach(argument -> words.add(argument.asText()));
+        container.get("args").forEach(argument -> words.add(argument.asString()));
         return Docker.output(words.toArray(String[]::new));
     }
 }

@@ -63,11 +63,13 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
         if (total <= 0) {
             return Map.of();
         }
-        var found = new EnumMap<Metric, Double>(Metric.class);
-        found.put(Metric.P50, percentile(counts, total, 0.5));
-        found.put(Metric.P99, percentile(counts, total, 0.99));
-        found.put(Metric.P999, percentile(counts, total, 0.999));
-        return found;
+        return Map.of(
+                Metric.P50,
+                percentile(counts, total, 0.5),
+                Metric.P99,
+                percentile(counts, total, 0.99),
+                Metric.P999,
+                percentile(counts, total, 0.999));
     }
 
     private static double percentile(TreeMap<Long, Long> counts, long total, double fraction) {

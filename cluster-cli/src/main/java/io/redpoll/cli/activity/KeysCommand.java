@@ -1,7 +1,5 @@
 package io.redpoll.cli.activity;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.activity.HotKeys.HotKey;
 import io.redpoll.cli.activity.KeyScan.Order;
 import io.redpoll.cli.activity.KeyScan.ScannedKey;
@@ -19,6 +17,8 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Finds the hot or the large keys of a cluster.
 @Command(

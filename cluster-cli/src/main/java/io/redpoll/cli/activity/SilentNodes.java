@@ -1,12 +1,12 @@
 package io.redpoll.cli.activity;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
+import tools.jackson.databind.node.ObjectNode;
 
 /// The nodes that are missing in a result, because they did not answer.
 public record SilentNodes(List<NodeAddress> addresses) {

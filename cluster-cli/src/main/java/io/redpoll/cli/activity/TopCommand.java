@@ -1,6 +1,5 @@
 package io.redpoll.cli.activity;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
@@ -20,6 +19,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.node.ObjectNode;
 
 /// A live table of what each node is doing.
 @Command(

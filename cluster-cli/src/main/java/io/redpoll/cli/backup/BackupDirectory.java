@@ -1,10 +1,5 @@
 package io.redpoll.cli.backup;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.files.RdbContents;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.node.rdb.RdbFile;
@@ -21,6 +16,12 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /// A backup's files: an RDB file for each shard and, written last, the manifest. A file gets its name only when it is
 /// complete and on disk.
@@ -32,6 +33,7 @@ final class BackupDirectory {
             .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
             .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .build();
 
     private final Path path;
@@ -122,7 +124,7 @@ final class BackupDirectory {
                         .formatted(file, manifest.format(), BackupManifest.FORMAT));
             }
             return manifest;
-        } catch (IOException e) {
+        } catch (IOException | JacksonException e) {
             throw failed("has a damaged " + MANIFEST, e);
         }
     }
@@ -207,7 +209,7 @@ final class BackupDirectory {
         }
     }
 
-    private OperatorException failed(String what, IOException e) {
+    private OperatorException failed(String what, Exception e) {
         return new OperatorException("%s %s: %s".formatted(path, what, e.getMessage()));
     }
 }

@@ -1,6 +1,5 @@
 package io.redpoll.cli.console;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
@@ -14,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
 
 /// The client connections of all nodes, from CLIENT LIST. Connections with the same host, name and user form one row,
 /// so that an application with thousands of connections is easy to see.

@@ -1,7 +1,5 @@
 package io.redpoll.cli.console;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.activity.ActivityReader;
 import io.redpoll.cli.activity.ActivityStats;
 import io.redpoll.cli.activity.Metric;
@@ -24,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Polls the cluster every second, whether or not somebody is logged in, and keeps the history of the last 24 hours.
 /// All pages share this data; their threads wait for each new state.
@@ -230,7 +230,7 @@ final class ClusterMonitor implements AutoCloseable {
         var json = ClusterJson.of(current);
         var nodes = (ArrayNode) NodesCommand.json(current).get("nodes");
         for (var node : nodes) {
-            var activity = activities.getOrDefault(node.get("id").asText(), ActivityStats.NONE);
+            var activity = activities.getOrDefault(node.get("id").asString(), ActivityStats.NONE);
             var values = ((ObjectNode) node).putObject("activity");
             for (var metric : Metric.values()) {
                 double value = activity.value(metric);
@@ -275,7 +275,7 @@ final class ClusterMonitor implements AutoCloseable {
     /// @throws OperatorException if there is none yet
     synchronized ClusterView view() {
         if (view == null) {
-            throw new OperatorException(state.json.path("error").asText("the cluster has not answered yet"));
+            throw new OperatorException(state.json.path("error").asString("the cluster has not answered yet"));
         }
         return view;
     }

@@ -4,8 +4,6 @@ import static io.redpoll.cli.console.Replies.field;
 import static io.redpoll.cli.console.Replies.list;
 import static io.redpoll.cli.console.Replies.shown;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.redpoll.cli.connection.Credentials;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
@@ -15,6 +13,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
 
 /// The server's table of commands, for completion and help on the command line.
 final class CommandDocs {

@@ -1,7 +1,5 @@
 package io.redpoll.cli.console;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
@@ -14,6 +12,8 @@ import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Runs a command that a user has typed. Each command has its own connection, so it cannot affect later ones, and
 /// closing the connection ends a command that blocks.
@@ -36,7 +36,7 @@ final class CommandLine {
     ///
     /// @param body has the `line` and, if the user has chosen one, the `node`
     JsonNode run(JsonNode body) {
-        var words = ConfigWords.splitBytes(body.path("line").asText());
+        var words = ConfigWords.splitBytes(body.path("line").asString(""));
         if (words == null || words.isEmpty()) {
             throw new OperatorException(words == null ? "a quote is not closed" : "the command is missing");
         }
@@ -45,13 +45,13 @@ final class CommandLine {
         if (isReadOnly && rules.name().equals("config|get")) {
             requireNoSecret(words);
         }
-        var chosen = body.path("node").asText("");
+        var chosen = body.path("node").asString("");
         var node = chosen.isEmpty()
                 ? nodeOfKey(words)
                 : NodeAddress.of(session.monitor.view().find(chosen));
         var result = Json.object().put("node", node.toString());
         var warning = rules.warning();
-        return warning == null || body.path("confirmed").asBoolean()
+        return warning == null || body.path("confirmed").asBoolean(false)
                 ? send(node, rules.name(), words, result)
                 : result.put("warning", warning);
     }

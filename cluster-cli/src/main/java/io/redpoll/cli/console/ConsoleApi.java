@@ -2,7 +2,6 @@ package io.redpoll.cli.console;
 
 import static io.redpoll.cli.terminal.Json.object;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.cli.activity.CommandLog;
 import io.redpoll.cli.activity.CommandLog.Reason;
 import io.redpoll.cli.activity.HotKeys;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import tools.jackson.databind.JsonNode;
 
 /// Handles the requests of the console's web pages: reads, event streams and changes.
 final class ConsoleApi {
@@ -192,7 +192,7 @@ final class ConsoleApi {
             throw new OperatorException("the console was started with --read-only");
         }
         return switch (name) {
-            case "failover" -> failover(session, body.path("node").asText());
+            case "failover" -> failover(session, body.path("node").asString(""));
             case "change-key" -> new KeyEditor(session).change(body);
             case "plan" -> operations.plan(session, body);
             case "operate" -> operations.start(session, body);

@@ -1,9 +1,5 @@
 package io.redpoll.cli.console;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.proto.http.HttpExchange;
@@ -18,6 +14,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /// The HTTP server of the console: files, login, and the requests of the pages, which [ConsoleApi] answers.
 final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
@@ -56,7 +56,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     ConsoleServer(String bind, int port, List<String> hosts, ConsoleApi pages) throws IOException {
         if (files.compressed("/") == null) {
             throw new OperatorException(
-                    "the console was built without its pages: install Node.js 18 or later and npm, then run"
+                    "the console was built without its pages: install Node.js 26 or later and npm, then run"
                             + " ./mvnw -DskipTests package");
         }
         this.bind = bind;
@@ -139,7 +139,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
             } else {
                 send(exchange, 200, pages.read(session, name, query(exchange)));
             }
-        } catch (OperatorException | JsonProcessingException e) {
+        } catch (OperatorException | JacksonException e) {
             send(exchange, 422, error(String.valueOf(e.getMessage())));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
@@ -155,8 +155,8 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         var body = body(exchange, LOGIN_BYTES_MAX);
         var id = pages.sessions()
                 .logIn(
-                        body.path("user").asText("default"),
-                        body.path("password").asText(""));
+                        body.path("user").asString("default"),
+                        body.path("password").asString(""));
         pages.sessions().logOut(former);
         var origin = exchange.header("Origin");
         var secure = origin != null && origin.startsWith("https:") ? "; Secure" : "";

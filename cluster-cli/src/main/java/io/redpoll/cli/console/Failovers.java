@@ -1,6 +1,5 @@
 package io.redpoll.cli.console;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.proto.rpc.Role;
@@ -10,6 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ArrayNode;
 
 /// The failovers that the console has seen since it began to poll, each with an upper bound on the time for which the
 /// shard had no master.

@@ -1,6 +1,5 @@
 package io.redpoll.cli.console;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.activity.ActivityStats;
 import io.redpoll.cli.activity.Metric;
 import io.redpoll.cli.terminal.Json;
@@ -9,6 +8,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Samples of all nodes in a ring buffer: when it is full, a new sample replaces the oldest one. Safe for any thread.
 ///

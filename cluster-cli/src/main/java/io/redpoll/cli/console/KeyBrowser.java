@@ -4,8 +4,6 @@ import static io.redpoll.cli.console.Replies.shown;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.activity.KeyName;
 import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.connection.RespClient;
@@ -16,6 +14,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Finds keys, and shows their values. Each command returns a small part, so none blocks a node.
 final class KeyBrowser {
@@ -134,7 +134,7 @@ final class KeyBrowser {
         try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = summary(resp, key);
             root.put("node", resp.address().toString());
-            switch (root.get("type").asText()) {
+            switch (root.get("type").asString()) {
                 case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
                 case "none" -> throw new OperatorException("the key does not exist any more");
                 case "string" -> text(resp, key, root);
@@ -155,7 +155,7 @@ final class KeyBrowser {
         var element = name.getBytes(UTF_8);
         try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = summary(resp, key);
-            switch (root.get("type").asText()) {
+            switch (root.get("type").asString()) {
                 case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
                 case "hash" -> pair(root, element, Replies.of(resp, "HGET", key, element));
                 case "zset" -> pair(root, element, Replies.of(resp, "ZSCORE", key, element));

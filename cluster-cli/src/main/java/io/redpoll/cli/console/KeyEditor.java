@@ -2,7 +2,6 @@ package io.redpoll.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.cli.activity.KeyName;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /// Changes a string or one element of a collection, or deletes a key. A value is replaced only if it is still the one
 /// that the user saw.
@@ -32,9 +32,9 @@ final class KeyEditor {
     }
 
     JsonNode change(JsonNode body) {
-        var key = KeyName.ofId(body.path("id").asText());
+        var key = KeyName.ofId(body.path("id").asString(""));
         try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
-            switch (body.path("change").asText()) {
+            switch (body.path("change").asString("")) {
                 case "text" -> replaceText(resp, key, body);
                 case "delete" -> Replies.of(resp, "UNLINK", key);
                 case "add-element" -> add(resp, key, body);
@@ -47,18 +47,18 @@ final class KeyEditor {
     }
 
     private static void replaceText(RespClient resp, byte[] key, JsonNode body) {
-        if (!body.path("text").isTextual() || !body.path("old").isTextual()) {
+        if (!body.path("text").isString() || !body.path("old").isString()) {
             throw new OperatorException("the new or the old text is missing");
         }
-        var text = body.path("text").asText().getBytes(UTF_8);
-        var old = body.path("old").asText().getBytes(UTF_8);
+        var text = body.path("text").asString("").getBytes(UTF_8);
+        var old = body.path("old").asString("").getBytes(UTF_8);
         require(Replies.of(resp, "SET", key, text, "IFEQ", old, "KEEPTTL"), CHANGED);
     }
 
     private static void add(RespClient resp, byte[] key, JsonNode body) {
         var first = value(body, 0);
         require(Replies.of(resp, "EXISTS", key), CHANGED); // a new key would not have the expiry of the old one
-        switch (body.path("type").asText()) {
+        switch (body.path("type").asString("")) {
             case "hash" -> require(Replies.of(resp, "HSETNX", key, first, value(body, 1)), EXISTS);
             case "list" -> require(Replies.of(resp, "RPUSHX", key, first), CHANGED);
             case "set" -> require(Replies.of(resp, "SADD", key, first), EXISTS);
@@ -70,8 +70,8 @@ final class KeyEditor {
 
     private static void replace(RespClient resp, byte[] key, JsonNode body) {
         var old = old(body, 0);
-        long index = body.path("index").asLong();
-        switch (body.path("type").asText()) {
+        long index = body.path("index").asLong(0);
+        switch (body.path("type").asString("")) {
             case "hash" ->
                 transaction(
                         resp,
@@ -109,14 +109,14 @@ final class KeyEditor {
 
     private static void delete(RespClient resp, byte[] key, JsonNode body) {
         var old = old(body, 0);
-        switch (body.path("type").asText()) {
+        switch (body.path("type").asString("")) {
             case "hash" -> require(Replies.of(resp, "HDEL", key, old), CHANGED);
             case "set" -> require(Replies.of(resp, "SREM", key, old), CHANGED);
             case "zset" -> require(Replies.of(resp, "ZREM", key, old), CHANGED);
             case "stream" -> require(Replies.of(resp, "XDEL", key, old), CHANGED);
             case "list" -> {
                 // LREM finds an element by its value, which other elements may have too.
-                long index = body.path("index").asLong();
+                long index = body.path("index").asLong(0);
                 var unique = UUID.randomUUID().toString();
                 transaction(
                         resp,
@@ -150,20 +150,20 @@ final class KeyEditor {
 
     private static byte[] old(JsonNode body, int column) {
         var id = body.path("old").path(column);
-        if (!id.isTextual()) {
+        if (!id.isString()) {
             throw new OperatorException("the old element is missing");
         }
-        return KeyName.ofId(id.asText());
+        return KeyName.ofId(id.asString());
     }
 
     /// What the user typed: UTF-8 text or, with `quoted`, one word as in redis-cli.
     private static byte[] value(JsonNode body, int column) {
         var value = body.path("values").path(column);
-        if (!value.path("text").isTextual()) {
+        if (!value.path("text").isString()) {
             throw new OperatorException("the new element is missing");
         }
-        var text = value.path("text").asText();
-        if (!value.path("quoted").asBoolean()) {
+        var text = value.path("text").asString("");
+        if (!value.path("quoted").asBoolean(false)) {
             return text.getBytes(UTF_8);
         }
         var words = ConfigWords.splitBytes(text);

@@ -3,8 +3,6 @@ package io.redpoll.cli.console;
 import static io.redpoll.cli.console.Replies.list;
 import static io.redpoll.cli.console.Replies.shown;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.activity.SilentNodes;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
@@ -20,6 +18,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Tables for which each node reports some rows: subscriptions, the ACL log, and the load of slots.
 final class NodeReports {
@@ -107,7 +107,7 @@ final class NodeReports {
         return list(reply).stream()
                 .map(Replies::list)
                 .map(slot -> Replies.fields(list(slot.getLast())).put("slot", shown(slot.getFirst())))
-                .filter(slot -> slot.path(metric).asLong() > 0)
+                .filter(slot -> slot.path(metric).asLong(0) > 0)
                 .toList();
     }
 
@@ -145,7 +145,7 @@ final class NodeReports {
                 .addAll(reports.stream()
                         .flatMap(List::stream)
                         .sorted(Comparator.comparingLong(
-                                row -> -row.path(column).asLong()))
+                                row -> -row.path(column).asLong(0)))
                         .limit(rowsMax)
                         .toList());
         new SilentNodes(List.copyOf(silent)).addTo(root);

@@ -1,6 +1,5 @@
 package io.redpoll.cli.console;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.redpoll.cli.backup.BackupCommand;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.connection.NodeAddress;
@@ -25,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /// Runs `rebalance`, `add`, `remove` and `backup` of cluster-cli for a user: first as a dry run, which shows the plan.
 /// Only one operation runs at a time, and it continues if the browser is closed. Safe for any thread.
@@ -69,9 +69,9 @@ final class Operations {
     /// changes all the time, so it is not compared.
     JsonNode start(Session session, JsonNode request) {
         boolean isPlanStable =
-                !request.path("operation").asText().equals("rebalance") || measure(request) == Measure.SLOTS;
+                !request.path("operation").asString("").equals("rebalance") || measure(request) == Measure.SLOTS;
         if (isPlanStable
-                && !planText(session, request).equals(request.path("plan").asText())) {
+                && !planText(session, request).equals(request.path("plan").asString(""))) {
             throw new OperatorException("the cluster has changed since the plan was made: look at the new plan");
         }
         var output = new OperationOutput();
@@ -83,18 +83,18 @@ final class Operations {
                 throw new OperatorException("another operation is still running");
             }
             last = new Started(
-                    request.path("operation").asText(), session.user, System.currentTimeMillis(), output, task);
+                    request.path("operation").asString(""), session.user, System.currentTimeMillis(), output, task);
         }
         Thread.ofPlatform().daemon().name("operation").start(task);
         return Json.object();
     }
 
     private IntSupplier command(Session session, JsonNode request, Terminal terminal, boolean isDryRun) {
-        var name = request.path("operation").asText();
+        var name = request.path("operation").asString("");
         requirePermissions(session, name);
         var options = options(session);
         var view = session.monitor.view();
-        var node = request.path("node").asText();
+        var node = request.path("node").asString("");
         return switch (name) {
             case "rebalance" ->
                 new RebalanceCommand(terminal, MoveOptions.of(options, isDryRun), measure(request))::call;
@@ -104,7 +104,7 @@ final class Operations {
                         MoveOptions.of(options, isDryRun),
                         view.find(node).getId())::call;
             case "add" -> {
-                var master = request.path("replicaOf").asText("");
+                var master = request.path("replicaOf").asString("");
                 yield new AddCommand(
                                 terminal,
                                 options,
@@ -118,7 +118,7 @@ final class Operations {
     }
 
     private static Measure measure(JsonNode request) {
-        return Measure.valueOf(request.path("by").asText("slots").toUpperCase(Locale.ROOT));
+        return Measure.valueOf(request.path("by").asString("slots").toUpperCase(Locale.ROOT));
     }
 
     private static void requirePermissions(Session session, String operation) {

@@ -1,6 +1,5 @@
 package io.redpoll.cli.console;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.activity.KeyName;
 import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.connection.RespClient;
@@ -8,6 +7,7 @@ import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Checks replies of nodes, and converts them for display.
 final class Replies {

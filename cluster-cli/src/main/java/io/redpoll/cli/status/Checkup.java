@@ -1,6 +1,5 @@
 package io.redpoll.cli.status;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.redpoll.cli.activity.Counters;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.EmbeddedGroupCheck;
@@ -28,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.Collectors;
+import tools.jackson.databind.node.ArrayNode;
 
 /// Finds problems of a cluster, by comparing the replies of the sentinels, the nodes' gRPC services and CLUSTER SLOTS.
 public final class Checkup {

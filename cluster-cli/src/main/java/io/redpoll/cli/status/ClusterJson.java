@@ -1,9 +1,9 @@
 package io.redpoll.cli.status;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.proto.cluster.SlotRanges;
+import tools.jackson.databind.node.ObjectNode;
 
 /// A cluster as JSON: its shards with their nodes, slots and number of keys.
 public final class ClusterJson {

@@ -1,6 +1,5 @@
 package io.redpoll.cli.status;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
@@ -15,6 +14,7 @@ import io.redpoll.proto.rpc.Role;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import tools.jackson.databind.node.ObjectNode;
 
 /// One line for each node: its role, its state, and the position of its journal.
 @Command(

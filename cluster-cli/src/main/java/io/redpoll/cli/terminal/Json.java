@@ -1,10 +1,9 @@
 package io.redpoll.cli.terminal;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Writes the output of `--json`. Names in it must not change, because scripts depend on them.
 public final class Json {
@@ -17,10 +16,6 @@ public final class Json {
     }
 
     public static void print(Terminal terminal, JsonNode node) {
-        try {
-            terminal.line(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(node));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException(e);
-        }
+        terminal.line(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(node));
     }
 }

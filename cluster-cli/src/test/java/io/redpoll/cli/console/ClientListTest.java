@@ -29,11 +29,11 @@ class ClientListTest {
                 List.of(Reading.of(NODE, 2_000_000_000, now.toString())));
         assertEquals(10_401, shown.get("total").asInt());
         var first = shown.get("clients").get(0);
-        assertEquals("flood", first.get("address").asText());
+        assertEquals("flood", first.get("address").asString());
         assertEquals(10_000, first.get("connections").asInt());
         assertEquals(5000, first.get("commands").asDouble());
         var last = shown.get("clients").get(shown.get("clients").size() - 1);
-        assertEquals("busy:5000", last.get("address").asText());
+        assertEquals("busy:5000", last.get("address").asString());
         assertEquals(3500, last.get("commands").asDouble());
     }
 }

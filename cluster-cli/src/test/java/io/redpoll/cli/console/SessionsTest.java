@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.redpoll.cli.FakeNode;
 import io.redpoll.cli.FakeResp;
 import io.redpoll.cli.FakeSentinel;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import tools.jackson.databind.node.ObjectNode;
 
 /// With a fake cluster of one master and one replica.
 @Tag("slow")
@@ -108,15 +108,15 @@ class SessionsTest {
     void whatHappensWhileNobodyIsLoggedInIsKept() throws InterruptedException {
         var id = sessions.logIn("default", "");
         var first = Objects.requireNonNull(sessions.find(id));
-        await(first, state -> state.path("version").asInt() == 1);
+        await(first, state -> state.path("version").asInt(0) == 1);
         sessions.logOut(id);
         assertThrows(OperatorException.class, first::use);
         lead(other, one);
 
-        var state = await(logIn("default", ""), now -> now.path("version").asInt() == 2);
+        var state = await(logIn("default", ""), now -> now.path("version").asInt(0) == 2);
         assertEquals(
                 other.address().toString(),
-                state.get("failovers").get(0).get("to").asText());
+                state.get("failovers").get(0).get("to").asString());
     }
 
     @Test
@@ -125,7 +125,7 @@ class SessionsTest {
         await(session, state -> state.has("findings") && !state.get("checking").asBoolean());
         lead(other, one);
         assertNotNull(
-                await(session, state -> state.path("version").asInt() == 2).get("findings"));
+                await(session, state -> state.path("version").asInt(0) == 2).get("findings"));
     }
 
     @Test
@@ -150,7 +150,7 @@ class SessionsTest {
         assertEquals(2, state.get("nodes").size());
         assertEquals(
                 List.of("WARNING"),
-                state.get("findings").findValuesAsText("kind").stream()
+                state.get("findings").findValuesAsString("kind").stream()
                         .filter(kind -> !kind.equals("WELL"))
                         .toList());
     }
@@ -166,7 +166,7 @@ class SessionsTest {
     @Test
     void withoutSentinelsTheNodesAreStillObserved() throws Exception {
         var session = logIn("default", "");
-        await(session, state -> state.path("version").asInt() == 1);
+        await(session, state -> state.path("version").asInt(0) == 1);
         for (var node : List.of(one, other)) {
             node.status = node.status.toBuilder()
                     .setMap(sentinel.map.toBuilder().setVersion(7))
@@ -175,7 +175,7 @@ class SessionsTest {
         sentinel.close();
         assertEquals(
                 2,
-                await(session, state -> state.path("version").asInt() == 7)
+                await(session, state -> state.path("version").asInt(0) == 7)
                         .get("nodes")
                         .size());
     }

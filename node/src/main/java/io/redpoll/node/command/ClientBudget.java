@@ -163,7 +163,9 @@ public final class ClientBudget {
         return bytes > REPLICA_BYTES_MAX ? bytes : 0;
     }
 
-    /// @param bytes the heap memory to add to the session's count; negative for freed memory
+    /// Adds heap memory to a session's count.
+    ///
+    /// @param bytes negative for freed memory
     /// @return the session's new total of heap memory
     /// @throws CommandException if there is no room and no other client holds more; nothing is counted then
     synchronized long hold(Session session, long bytes) {

@@ -98,7 +98,7 @@ public final class CommandTable {
                 throw new IllegalStateException("cannot read " + field, e);
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 
     private void nest() {

@@ -7,7 +7,7 @@ import java.util.List;
 
 /// Settings of users and their permissions.
 ///
-/// @param users a name and its rules for each line of `user`
+/// @param users a name and its rules for each line that defines a user
 /// @param file `aclfile`: where users are kept instead; empty for none
 /// @param allowsAllChannels `acl-pubsub-default`: whether new users may use every channel
 /// @param logLengthMax `acllog-max-len`

@@ -263,7 +263,7 @@ final class ConfigEnvironment {
         }
         var words = new ArrayList<>(List.of("sentinel", directive.substring(SENTINEL.length())));
         words.addAll(values);
-        return words;
+        return List.copyOf(words);
     }
 
     private static String place(String variable) {

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 /// @param backlogBytes `repl-backlog-size`: how much is kept in memory for followers that reconnect
 /// @param followerLagBytesMax `client-output-buffer-limit replica`, the hard limit: a follower further behind than
 ///     this loses its place and needs a full resynchronization; 0 for no limit
+@SuppressWarnings("InvalidParam") // the similar words are directives
 public record JournalConfig(
         boolean appendOnly,
         Path directory,

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 /// @param shutdownTimeoutSeconds `shutdown-timeout`: how long a shutdown waits for replicas
 /// @param onSigterm `shutdown-on-sigterm`: how SIGTERM ends the process
 /// @param onSigint `shutdown-on-sigint`: the same for SIGINT
+@SuppressWarnings("InvalidParam") // the similar words are directives
 public record ProcessConfig(
         boolean isDaemon,
         String supervised,

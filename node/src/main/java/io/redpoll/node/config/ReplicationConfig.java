@@ -24,6 +24,7 @@ import java.util.function.Supplier;
 /// @param backlogBytes `repl-backlog-size`: how much of the stream is kept for Redis replicas that reconnect
 /// @param backlogTtlSeconds `repl-backlog-ttl`: how long the backlog is kept with no replica connected; 0 means forever
 /// @param outputLimit `client-output-buffer-limit replica`
+@SuppressWarnings("InvalidParam") // the similar words are directives
 public record ReplicationConfig(
         Optional<HostAndPort> master,
         String masterUser,

@@ -26,6 +26,7 @@ import java.util.List;
 /// @param unixSocket `unixsocket`: the path of a Unix socket to listen on as well; empty for none
 /// @param unixSocketMode `unixsocketperm`: the socket's permissions; 0 for the system default
 /// @param unixSocketGroup `unixsocketgroup`: the group that owns the socket; empty for the group of the process
+@SuppressWarnings("InvalidParam") // the similar words are directives
 public record ServerConfig(
         int port,
         int tlsPort,

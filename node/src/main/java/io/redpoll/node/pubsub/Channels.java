@@ -11,6 +11,7 @@ import io.redpoll.proto.bytes.Glob;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -288,7 +289,7 @@ public final class Channels {
                 }
             }
         }
-        return matches;
+        return Collections.unmodifiableList(matches);
     }
 
     private static int deliver(Message message, Kind kind, Name subscribed, Set<Subscriber> to) {

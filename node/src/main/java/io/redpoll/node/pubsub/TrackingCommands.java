@@ -151,7 +151,7 @@ public final class TrackingCommands implements Family {
         if (mode.isRedirectBroken()) {
             flags.add("broken_redirect");
         }
-        return flags;
+        return List.copyOf(flags);
     }
 
     /// The options of CLIENT TRACKING.

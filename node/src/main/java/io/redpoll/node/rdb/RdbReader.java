@@ -373,27 +373,23 @@ public final class RdbReader implements AutoCloseable {
     long length() throws RdbException {
         int lead = oneByte();
         isEncoded = false;
-        switch (lead >>> 6) {
-            case 0 -> {
-                return lead;
-            }
-            case 1 -> {
-                return ((lead & 63L) << 8) | oneByte();
-            }
+        return switch (lead >>> 6) {
+            case 0 -> lead;
+            case 1 -> ((lead & 63L) << 8) | oneByte();
             case ENCODED -> {
                 isEncoded = true;
-                return lead & 63;
+                yield lead & 63;
             }
             default -> {
                 if (lead == 0x80) {
-                    return Integer.reverseBytes(littleEndianInt()) & 0xffff_ffffL;
+                    yield Integer.reverseBytes(littleEndianInt()) & 0xffff_ffffL;
                 }
                 if (lead == 0x81) {
-                    return Long.reverseBytes(littleEndian());
+                    yield Long.reverseBytes(littleEndian());
                 }
                 throw new RdbException("a length is invalid");
             }
-        }
+        };
     }
 
     /// Reads the value of an AUX field. Returns an empty text if it is longer than any value that is used here.

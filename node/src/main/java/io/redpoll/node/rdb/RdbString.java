@@ -43,6 +43,7 @@ public final class RdbString implements AutoCloseable {
     /// Like [#room(int)], for a string that does not fit into the memory limit.
     ///
     /// @throws RdbException if the disk has no room
+    @SuppressWarnings("MustBeClosedChecker") // close() closes the arena
     Slice roomInSwap(int length) throws RdbException {
         close();
         swapped = Arena.ofShared();

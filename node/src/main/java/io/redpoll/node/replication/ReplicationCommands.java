@@ -106,7 +106,7 @@ public final class ReplicationCommands implements Family {
         var change = changes.last.thenApplyAsync(_ -> changeRole(master), background);
         changes.last = change;
         changes.pendingCount++;
-        var unused = change.thenAccept(error -> work.endWithReply(session.connection(), () -> {
+        var _ = change.thenAccept(error -> work.endWithReply(session.connection(), () -> {
             if (!isQueued) {
                 session.replyAndWake(reply -> error.ifPresentOrElse(reply::error, reply::ok));
             } else if (--changes.pendingCount == 0) {

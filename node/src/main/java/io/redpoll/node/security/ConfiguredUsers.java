@@ -35,7 +35,7 @@ public final class ConfiguredUsers {
 
     /// @param directory belongs to this node alone
     /// @param users as the configuration describes them
-    /// @param describesDefault whether `aclfile` or a `user` line describes the default user
+    /// @param describesDefault whether `aclfile` or a line of the configuration describes the default user
     public ConfiguredUsers(Path directory, Users users, boolean describesDefault) throws IOException {
         file = directory.resolve(FILE);
         atStart = byName(users.all().stream().map(AclUser::line).toList());

@@ -180,6 +180,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// @param user the user of the connection: the default one, unless a certificate has named another
     /// @param closed shared by all connections of the channel's event loop
+    @SuppressWarnings("ReferenceEquality") // there is one object for the default user
     ClientConnection(
             Channel channel,
             User user,

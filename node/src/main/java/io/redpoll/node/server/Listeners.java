@@ -202,7 +202,7 @@ final class Listeners implements AutoCloseable {
     /// Binds all addresses, or none.
     private List<Channel> bindAll(Place at, int backlog) throws IOException {
         if (at.port() == 0) {
-            return List.of();
+            return new ArrayList<>();
         }
         // As in Redis, IPv6 addresses are skipped on a system without IPv6. Without epoll, the socket for all IPv4
         // addresses serves IPv6 as well, so a second one would conflict.

@@ -185,19 +185,17 @@ public final class ScoredSources {
             return Double.NaN;
         }
         boolean isSet = Encoding.type(kinds[number]) == Type.SET;
-        switch (Encoding.of(kinds[number])) {
+        return switch (Encoding.of(kinds[number])) {
             case Encoding.LISTPACK -> {
                 long entry = Listpack.find(Listpack.first(value), name, isSet ? 1 : 2);
-                return entry == 0 ? Double.NaN : isSet ? SCORE_IN_SET : pack.score(entry);
+                yield entry == 0 ? Double.NaN : isSet ? SCORE_IN_SET : pack.score(entry);
             }
-            case Encoding.INTSET -> {
-                return name.isLong() && Intset.has(value, name.toLong()) ? SCORE_IN_SET : Double.NaN;
-            }
+            case Encoding.INTSET -> name.isLong() && Intset.has(value, name.toLong()) ? SCORE_IN_SET : Double.NaN;
             case Encoding.TABLE, Encoding.SKIPLIST -> {
                 long record = members.open(value).find(name);
-                return record == 0 ? Double.NaN : isSet ? SCORE_IN_SET : MemberTree.score(record);
+                yield record == 0 ? Double.NaN : isSet ? SCORE_IN_SET : MemberTree.score(record);
             }
             default -> throw new AssertionError("no members are known of encoding " + Encoding.of(kinds[number]));
-        }
+        };
     }
 }

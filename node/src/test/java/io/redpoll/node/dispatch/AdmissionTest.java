@@ -43,7 +43,7 @@ class AdmissionTest {
     private static final long MEMORY_BYTES = 8L << 20;
 
     /// A reason to refuse writes, with the code of its error.
-    private enum Rule {
+    enum Rule {
         SAVE_FAILED("MISCONF", ServingState.SAVE_FAILED),
         DISK_FULL("MISCONF", ServingState.DISK_FULL),
         FEW_REPLICAS("NOREPLICAS", ServingState.FEW_REPLICAS),
@@ -64,7 +64,7 @@ class AdmissionTest {
     }
 
     /// How the write `SET {k} new` is sent.
-    private enum Way {
+    enum Way {
         ALONE("SET {k} new"),
         TRANSACTION("MULTI", "SET {k} new", "EXEC"),
         SCRIPT("EVAL \"return redis.call('SET',KEYS[1],'new')\" 1 {k}"),

@@ -186,6 +186,7 @@ class CachingClientsTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // existing applications use it
     void lettuceKeepsAndForgets() throws Exception {
         var client = RedisClient.create(RedisURI.create("127.0.0.1", TestServers.nodePort()));
         try (var connection = client.connect();

@@ -76,7 +76,7 @@ class DumpCommandsTest {
             redis.flushAll();
             ours.flushAll();
             for (var from : new Jedis[] {ours, redis}) {
-                var to = from == ours ? redis : ours;
+                var to = from.equals(ours) ? redis : ours;
                 from.set("string", "some text that repeats, text that repeats, text that repeats");
                 from.set("number", "-123456");
                 from.hset("small", "field", "value");
@@ -117,7 +117,7 @@ class DumpCommandsTest {
         try (var ours = new Jedis("127.0.0.1", TestServers.nodePort());
                 var redis = new Jedis("127.0.0.1", TestServers.redisPort())) {
             for (var from : new Jedis[] {ours, redis}) {
-                var to = from == ours ? redis : ours;
+                var to = from.equals(ours) ? redis : ours;
                 from.flushAll();
                 to.flushAll();
                 for (int i = 1; i <= 250; i++) {

@@ -25,7 +25,7 @@ class MasterDataLossTest {
 
     private final int masterPort = Ports.take();
 
-    private enum Restart {
+    enum Restart {
         EMPTY,
         IN_NEW_DIRECTORY,
         FROM_OLDER_FILE

@@ -49,7 +49,7 @@ class PermissionTest {
 
     private final RandomCalls calls = new RandomCalls(TABLE, List.of(new byte[20]), new SplittableRandom(Seed.get()));
 
-    private enum Form {
+    enum Form {
         ALONE,
         TRANSACTION,
         SCRIPT,

@@ -39,6 +39,7 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     }
 
     /// Returns an empty buffer; null if the disk has no room.
+    @SuppressWarnings("MustBeClosedChecker") // the buffer closes its arena
     static @Nullable ByteBuf tryAllocate(int capacity) {
         long bytes = Math.max(capacity, Math.min(2L * capacity, BufferTooLongException.BYTES_MAX));
         var arena = Arena.ofShared();

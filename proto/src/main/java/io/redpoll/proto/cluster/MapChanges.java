@@ -43,7 +43,7 @@ public final class MapChanges {
                     added.accept(after.get(i));
                 }
             }
-            return splices;
+            return List.copyOf(splices);
         }
         int head = 0;
         while (head < common && before.get(head).equals(after.get(head))) {

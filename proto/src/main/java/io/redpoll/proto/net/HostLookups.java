@@ -122,7 +122,7 @@ public final class HostLookups {
             return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(host)));
         } catch (IllegalArgumentException isName) {
             var result = new CompletableFuture<List<InetAddress>>();
-            var unused = result.whenComplete((_, _) -> removeFinishedCallers(host));
+            var _ = result.whenComplete((_, _) -> removeFinishedCallers(host));
             if (addCaller(host, result)) {
                 threads.execute(this::runQueued);
             }

@@ -9,7 +9,7 @@ import io.netty.channel.IoRegistration;
 import io.netty.channel.epoll.EpollIoOps;
 import io.netty.util.concurrent.ThreadAwareExecutor;
 
-/// Works around a fault of Netty 4.2.18: it removes a socket from epoll when no events are wanted, and then fails to
+/// Works around a fault of Netty 4.2.22: it removes a socket from epoll when no events are wanted, and then fails to
 /// add it again. That closes a half-closed connection as soon as it must read or write after a pause.
 ///
 /// Here such a socket stays registered as edge-triggered, so that an error is reported only once.

@@ -86,7 +86,7 @@ final class HostResolver extends NameResolver {
     public void refresh() {
         if (listener != null && lookup == null) {
             lookup = lookups.apply(host).lookUp(host);
-            var unused = lookup.whenComplete((found, failure) -> context.execute(() -> report(found, failure)));
+            var _ = lookup.whenComplete((found, failure) -> context.execute(() -> report(found, failure)));
         }
     }
 
@@ -103,7 +103,7 @@ final class HostResolver extends NameResolver {
                 : StatusOr.fromValue(found.stream()
                         .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
                         .toList());
-        var unused = listener.onResult2(
+        var _ = listener.onResult2(
                 ResolutionResult.newBuilder().setAddressesOrError(addresses).build());
     }
 

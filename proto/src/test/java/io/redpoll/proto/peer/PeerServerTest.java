@@ -57,7 +57,7 @@ class PeerServerTest {
                 return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
             }
         };
-        var unused = new PeerConnection(channel, right -> null, true, new PeerMemory(512 << 10), new RefusalLog());
+        var _ = new PeerConnection(channel, right -> null, true, new PeerMemory(512 << 10), new RefusalLog());
 
         channel.writeInbound(Unpooled.wrappedBuffer(new byte[] {'P'}));
 

@@ -104,6 +104,7 @@ final class NaiveParser {
         return text;
     }
 
+    @SuppressWarnings("JdkObsolete") // the input may be incomplete, which is what hitEnd() tells
     private long number(String malformed) throws Incomplete, Wrong {
         var matcher = NUMBER.matcher(input).region(at, input.length());
         boolean found = matcher.lookingAt();

@@ -107,7 +107,7 @@ public final class RespClient implements AutoCloseable {
             elements.add(text(line(), leftBytes));
             leftBytes -= elements.getLast().length();
         }
-        return elements;
+        return List.copyOf(elements);
     }
 
     private String text(String head, int bytesMax) throws IOException {

@@ -103,7 +103,7 @@ final class RespProbe implements Probe {
         }
 
         void start() {
-            var unused = lookup.whenCompleteAsync(
+            var _ = lookup.whenCompleteAsync(
                     (addresses, failure) -> {
                         if (failure != null) {
                             broke(false);

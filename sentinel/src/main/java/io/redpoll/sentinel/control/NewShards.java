@@ -29,7 +29,7 @@ final class NewShards {
                 .toList();
         var free = new ArrayList<NodeEntry>();
         nodes.stream()
-                .sorted(Comparator.comparing(NodeEntry::getHost).thenComparing(NodeEntry::getPort))
+                .sorted(Comparator.comparing(NodeEntry::getHost).thenComparingInt(NodeEntry::getPort))
                 .forEach(node -> {
                     if (!node.hasShard()) {
                         free.add(node);

@@ -150,7 +150,7 @@ public final class ScriptQueue implements AutoCloseable {
                 },
                 timing.runTimeMax().toNanos(),
                 TimeUnit.NANOSECONDS);
-        var unused = process.onExit()
+        var _ = process.onExit()
                 .thenRunAsync(
                         () -> {
                             timeout.cancel(false);
@@ -168,7 +168,7 @@ public final class ScriptQueue implements AutoCloseable {
                 job.isRunning = false;
                 job.pid = 0;
                 job.startNs = System.nanoTime() + delayNs;
-                var unused = timer.schedule(this::startDue, delayNs, TimeUnit.NANOSECONDS);
+                var _ = timer.schedule(this::startDue, delayNs, TimeUnit.NANOSECONDS);
                 return;
             }
             jobs.remove(job);
