@@ -221,6 +221,12 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             super(call);
         }
 
+        /// gRPC knows the method by another type, but the service checks the declared one.
+        @Override
+        public MethodDescriptor<Q, R> getMethodDescriptor() {
+            return method;
+        }
+
         @Override
         public synchronized void sendHeaders(Metadata headers) {
             if (!hasEnded) {

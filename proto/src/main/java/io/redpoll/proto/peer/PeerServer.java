@@ -120,8 +120,11 @@ public final class PeerServer implements AutoCloseable {
     private void withdraw(PeerServices services) {
         if (offered.remove(services)) {
             for (var connection : connections.values()) {
-                connection.closeIfCalling(method -> method.getType() != MethodDescriptor.MethodType.UNARY
-                        && services.find(method.getFullMethodName()) != null);
+                connection.closeIfCalling(method -> {
+                    var declared = services.find(method.getFullMethodName());
+                    return declared != null
+                            && declared.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY;
+                });
             }
         }
     }
@@ -305,8 +308,13 @@ public final class PeerServer implements AutoCloseable {
 
         private <Q, R> ServerMethodDefinition<InputStream, R> bounded(ServerMethodDefinition<Q, R> definition) {
             var method = definition.getMethodDescriptor();
-            var unparsed =
-                    method.toBuilder(this, method.getResponseMarshaller()).build();
+            // If gRPC expects a single request, it keeps that from our checks until the peer ends its side of the call.
+            var type = method.getType().serverSendsOneMessage()
+                    ? MethodDescriptor.MethodType.CLIENT_STREAMING
+                    : MethodDescriptor.MethodType.BIDI_STREAMING;
+            var unparsed = method.toBuilder(this, method.getResponseMarshaller())
+                    .setType(type)
+                    .build();
             return ServerMethodDefinition.create(unparsed, (call, headers) -> {
                 if (NON_BLOCKING.contains(method.getFullMethodName())) {
                     call.setOnReadyThreshold(UNSENT_BYTES_MAX);
