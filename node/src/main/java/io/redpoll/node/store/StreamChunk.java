@@ -26,8 +26,15 @@ final class StreamChunk {
     /// The end of a master entry with one name, which the format requires.
     private static final int[] SMALLEST_NAMES = {1, 0, 0};
 
-    /// An entry with the chunk's id and one field of its own.
-    private static final int[] SMALLEST_DELETED_ENTRY = {DELETED, 0, 0, 1, 0, 0, 6};
+    /// The end of an entry with one field of its own.
+    private static final int[] SMALLEST_FIELDS = {1, 0, 0, 6};
+
+    /// The numbers at the start of an entry: its flags and its id.
+    private static final int HEAD_NUMBERS = 3;
+
+    /// How many deleted entries a compacted chunk keeps, without their fields. The first one may have the chunk's id.
+    /// With the others, a chunk with few deletions is full after as many entries as the original.
+    private static final int DELETED_KEPT_MAX = 8;
 
     private StreamChunk() {}
 
@@ -197,37 +204,42 @@ final class StreamChunk {
     static long compactBytes(long chunk) {
         long names = Listpack.number(names(chunk));
         long first = firstEntry(chunk);
-        long bytes = Listpack.EMPTY_BYTES + 2L * Listpack.entryBytes(live(chunk) + (isDeleted(first) ? 1 : 0));
-        bytes += isDeleted(first) ? numbersBytes(SMALLEST_DELETED_ENTRY) : 0;
+        long kept = Math.min(deleted(chunk), DELETED_KEPT_MAX);
+        long bytes = Listpack.EMPTY_BYTES + 2L * Listpack.entryBytes(live(chunk) + kept);
         bytes += usesNames(chunk) ? first - names(chunk) : numbersBytes(SMALLEST_NAMES);
         for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
             next = skip(entry, elements(entry, names));
-            bytes += isDeleted(entry) ? 0 : next - entry;
+            if (!isDeleted(entry)) {
+                bytes += next - entry;
+            } else if (kept-- > 0) {
+                bytes += skip(entry, HEAD_NUMBERS) - entry + numbersBytes(SMALLEST_FIELDS);
+            }
         }
         return bytes;
     }
 
-    /// Writes a copy of a chunk without its deleted entries, and without names that no other entry uses. A deleted
-    /// first entry only loses its fields, because it has the chunk's id.
+    /// Writes a copy of a chunk without the fields of deleted entries, and without names that no other entry uses.
     static void compact(long chunk, long target) {
         int names = (int) Listpack.number(names(chunk));
         long first = firstEntry(chunk);
+        long kept = Math.min(deleted(chunk), DELETED_KEPT_MAX);
         Listpack.create(target);
         add(target, live(chunk));
-        add(target, isDeleted(first) ? 1 : 0);
+        add(target, kept);
         if (usesNames(chunk)) {
             Listpack.append(target, names(chunk), first, names + 2);
         } else {
             add(target, SMALLEST_NAMES);
-        }
-        if (isDeleted(first)) {
-            add(target, SMALLEST_DELETED_ENTRY);
         }
         for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
             int elements = elements(entry, names);
             next = skip(entry, elements);
             if (!isDeleted(entry)) {
                 Listpack.append(target, entry, next, elements);
+            } else if (kept-- > 0) {
+                add(target, DELETED);
+                Listpack.append(target, Listpack.next(entry), skip(entry, HEAD_NUMBERS), HEAD_NUMBERS - 1);
+                add(target, SMALLEST_FIELDS);
             }
         }
     }
@@ -264,7 +276,7 @@ final class StreamChunk {
     /// @param names the number of names in the master entry
     private static int elements(long entry, long names) {
         boolean isSame = (Listpack.number(entry) & SAME_FIELDS) != 0;
-        return (int) (isSame ? names + 4 : 2 * Listpack.number(skip(entry, 3)) + 5);
+        return (int) (isSame ? names + 4 : 2 * Listpack.number(skip(entry, HEAD_NUMBERS)) + 5);
     }
 
     private static long skip(long from, long elements) {

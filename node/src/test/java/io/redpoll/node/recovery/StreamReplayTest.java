@@ -1,6 +1,7 @@
 package io.redpoll.node.recovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
@@ -39,6 +40,27 @@ class StreamReplayTest {
         try (var node = node();
                 var peer = new RespClient(node.port())) {
             assertEquals(":1", peer.ask("XDEL s 2-1"));
+        }
+    }
+
+    @Test
+    void replayFreesMostOfManySmallDeletedEntries() throws IOException {
+        String[] directives = {"--dir", directory.toString(), "--appendonly", "yes"};
+        String entries;
+        long bytes;
+        try (var node = TestServers.start(directives);
+                var peer = new RespClient(node.port())) {
+            for (int i = 1; i <= 100; i++) {
+                peer.ask("XADD s " + i + "-1 f v");
+                peer.ask("XDEL s " + (i == 2 || i == 51 ? 0 : i - 1) + "-1");
+            }
+            entries = peer.ask("XRANGE s - +");
+            bytes = Long.parseLong(peer.ask("MEMORY USAGE s").substring(1));
+        }
+        try (var node = TestServers.start(directives);
+                var peer = new RespClient(node.port())) {
+            assertEquals(entries, peer.ask("XRANGE s - +"));
+            assertTrue(Long.parseLong(peer.ask("MEMORY USAGE s").substring(1)) < bytes / 2);
         }
     }
 
