@@ -12,13 +12,19 @@ import io.netty.handler.ssl.SslHandler;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /// Gives gRPC each HTTP/2 frame in a buffer of its own, which is charged until gRPC releases it. Otherwise one byte of
 /// an incomplete message could keep a whole read buffer. Runs on the connection's event loop.
 ///
 /// Flow control counts bytes, but many small frames cost much more than their bytes. So reading pauses while gRPC holds
 /// too many of them.
+///
+/// gRPC merges a run of small frames into a copy on the heap when a large frame follows, and releases them. It keeps
+/// the
+/// large frame as long as that copy, so the large frame takes over their charges.
 final class InboundFrames extends ChannelDuplexHandler {
     // RFC 9113: after the preface, each frame has a header that begins with the length of its payload, in 24 bits.
     private static final int PREFACE_BYTES = 24;
@@ -36,6 +42,15 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private static final int AVERAGE_BYTES_MIN = 4 << 10;
 
+    /// A shorter frame is never large for gRPC's `CompositeReadableBuffer`.
+    private static final int LARGE_FRAME_BYTES_MIN = HEADER_BYTES + 1024;
+
+    /// A longer frame is always large, even with the most padding.
+    private static final int COPIED_FRAME_BYTES_MAX = LARGE_FRAME_BYTES_MIN + 256;
+
+    /// gRPC copies a run of 1,000 small frames at once, and no frame could take over their charges.
+    static final int COPYABLE_FRAMES_MAX = 900;
+
     /// gRPC may queue a task for each frame, and these tasks are not charged.
     static final int FRAMES_AT_ONCE_MAX = 32;
 
@@ -48,6 +63,12 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     /// How many bytes the frames that gRPC holds lack to reach the average.
     private final AtomicLong shortfallBytes = new AtomicLong();
+
+    /// How many of the frames that gRPC holds it may still copy.
+    private final AtomicInteger copyableFrames = new AtomicInteger();
+
+    /// The charge of the large frame that gRPC gets just now.
+    private @Nullable FrameCharge passing;
 
     private final AtomicBoolean isPaused = new AtomicBoolean();
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
@@ -123,8 +144,7 @@ final class InboundFrames extends ChannelDuplexHandler {
                 break;
             }
             hasPreface = true;
-            var frame = allocate(context, length).writeBytes(unread, length);
-            ScopedValue.where(CallCharges.READING, streams).run(() -> context.fireChannelRead(frame));
+            passFrame(context, length);
             framesSinceYield += yieldsToTasks ? 1 : 0;
             callsSinceYield += streams.lastId() == lastId ? 0 : 1;
             if (isYielding()) {
@@ -136,6 +156,18 @@ final class InboundFrames extends ChannelDuplexHandler {
             releaseUnread();
         }
         context.channel().config().setAutoRead(!isPaused.get() && !isYielding());
+    }
+
+    private void passFrame(ChannelHandlerContext context, int length) {
+        var charge = new FrameCharge(context, length);
+        var frame = allocate(context, charge).writeBytes(unread, length).retain(); // its charge may still grow
+        passing = length >= LARGE_FRAME_BYTES_MIN ? charge : null;
+        try {
+            ScopedValue.where(CallCharges.READING, streams).run(() -> context.fireChannelRead(frame));
+        } finally {
+            passing = null;
+            frame.release();
+        }
     }
 
     private boolean isYielding() {
@@ -163,18 +195,18 @@ final class InboundFrames extends ChannelDuplexHandler {
     }
 
     private boolean holdsTooMany() {
-        return shortfallBytes.get() > SMALL_FRAMES_MAX * AVERAGE_BYTES_MIN;
+        return shortfallBytes.get() > SMALL_FRAMES_MAX * AVERAGE_BYTES_MIN
+                || copyableFrames.get() >= COPYABLE_FRAMES_MAX;
     }
 
-    private ByteBuf allocate(ChannelHandlerContext context, int length) {
-        shortfallBytes.addAndGet(AVERAGE_BYTES_MIN - length);
-        usage.charge(BUFFER_OVERHEAD_BYTES, length);
+    private static ByteBuf allocate(ChannelHandlerContext context, FrameCharge charge) {
+        int length = charge.length;
         if (length <= HEAP_FRAME_BYTES_MAX) {
             return new UnpooledHeapByteBuf(context.alloc(), length, length) {
                 @Override
                 protected void deallocate() {
                     super.deallocate();
-                    released(context, length);
+                    charge.release();
                 }
             };
         }
@@ -182,17 +214,50 @@ final class InboundFrames extends ChannelDuplexHandler {
             @Override
             protected void deallocate() {
                 super.deallocate();
-                released(context, length);
+                charge.release();
             }
         };
     }
 
-    /// Called on any thread.
-    private void released(ChannelHandlerContext context, int length) {
-        shortfallBytes.addAndGet(length - AVERAGE_BYTES_MIN);
-        usage.charge(-BUFFER_OVERHEAD_BYTES, -length);
-        if (!usage.isClosed() && !holdsTooMany() && isPaused.compareAndSet(true, false)) {
-            context.executor().execute(() -> resume(context));
+    /// What a frame counts until gRPC releases it, with the small frames before it that gRPC has copied.
+    private final class FrameCharge {
+        private final ChannelHandlerContext context;
+        private final int length;
+        private int heapBytes = BUFFER_OVERHEAD_BYTES;
+        private int ownShortfallBytes;
+
+        FrameCharge(ChannelHandlerContext context, int length) {
+            this.context = context;
+            this.length = length;
+            ownShortfallBytes = AVERAGE_BYTES_MIN - length;
+            shortfallBytes.addAndGet(ownShortfallBytes);
+            if (isCopyable()) {
+                copyableFrames.incrementAndGet();
+            }
+            usage.charge(heapBytes, length);
+        }
+
+        private boolean isCopyable() {
+            return length <= COPIED_FRAME_BYTES_MAX;
+        }
+
+        /// Called on any thread.
+        void release() {
+            if (isCopyable()) {
+                copyableFrames.decrementAndGet();
+            }
+            var large = isCopyable() && context.executor().inEventLoop() ? passing : null;
+            if (large != null) {
+                large.heapBytes += heapBytes + length - BUFFER_OVERHEAD_BYTES;
+                large.ownShortfallBytes += ownShortfallBytes;
+                usage.charge(length - BUFFER_OVERHEAD_BYTES, -length);
+            } else {
+                shortfallBytes.addAndGet(-ownShortfallBytes);
+                usage.charge(-heapBytes, -length);
+            }
+            if (!usage.isClosed() && !holdsTooMany() && isPaused.compareAndSet(true, false)) {
+                context.executor().execute(() -> resume(context));
+            }
         }
     }
 

@@ -121,6 +121,25 @@ class InboundFramesTest {
     }
 
     @Test
+    void largeFramesDoNotAdmitARunThatGrpcWouldCopy() {
+        var usage = new PeerMemory(8 << 20).open(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, false));
+        int large = 400;
+        var received = Unpooled.buffer();
+        for (int i = 0; i < large + 1_000; i++) {
+            received.writeBytes(frame(DATA, 0, 1, new byte[i < large ? 16 << 10 : 1000]));
+        }
+
+        receive(channel, received);
+
+        assertEquals(
+                large + InboundFrames.COPYABLE_FRAMES_MAX,
+                channel.inboundMessages().size());
+        channel.finishAndReleaseAll();
+        usage.close();
+    }
+
+    @Test
     void queuesStayChargedAfterTheyHaveGrown() {
         long before = HeapBudget.PEERS.usedBytes();
         var usage = new PeerMemory(8 << 20).open(true, () -> {});

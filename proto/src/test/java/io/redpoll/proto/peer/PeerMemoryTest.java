@@ -249,6 +249,38 @@ class PeerMemoryTest {
         Await.until("reading continues", () -> channel.config().isAutoRead());
     }
 
+    @Test
+    void smallFramesStillCountAfterGrpcHasCopiedThem() throws IOException {
+        var frames = new GrpcFrames().call(DELIVER).prefix(1 << 20);
+        for (int i = 1; i <= 100; i++) {
+            frames.data(new byte[i % 10 == 0 ? 1024 : 100]);
+        }
+
+        var channel = connect(frames);
+
+        Await.until("reading pauses", () -> !channel.config().isAutoRead());
+    }
+
+    @Test
+    void copiesOfSmallFramesAreReleasedWithTheirMessage() throws IOException {
+        var message = Publication.newBuilder()
+                .setPayload(ByteString.copyFrom(new byte[2_000]))
+                .build()
+                .toByteArray();
+        var frames = new GrpcFrames().call(DELIVER);
+        for (int i = 0; i < 100; i++) {
+            frames.prefix(message.length)
+                    .data(Arrays.copyOfRange(message, 0, 100))
+                    .data(Arrays.copyOfRange(message, 100, 200))
+                    .data(Arrays.copyOfRange(message, 200, message.length));
+        }
+        mayDeliver.complete(true);
+
+        connect(frames);
+
+        Await.until("all are delivered", () -> delivered.get() == 100);
+    }
+
     /// It would never release what it allocates for such a message.
     @Test
     void serviceGetsNoMessageAfterItHasEndedTheCall() throws Exception {
