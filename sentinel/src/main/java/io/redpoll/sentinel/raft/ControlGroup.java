@@ -219,6 +219,7 @@ public final class ControlGroup implements AutoCloseable {
         var members = suspendedIn;
         if (former != null && members != null) {
             directory.restoreEmptyVote(former.term());
+            directory.restoreSnapshots();
             open(former.id, former.firstPeers, /* isKnown= */ true);
             members.forEach(this::moved);
         }

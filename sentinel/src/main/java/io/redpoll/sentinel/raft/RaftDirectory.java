@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.Optional;
 import org.apache.ratis.util.FileUtils;
 import org.apache.ratis.util.MD5FileUtil;
@@ -54,6 +55,25 @@ public record RaftDirectory(Path path) {
         }
     }
 
+    /// Ratis renames the directory of the snapshots before it puts a received one in its place. This undoes the first
+    /// step if the second one did not follow.
+    void restoreSnapshots() throws IOException {
+        var snapshots = groupDirectory().resolve("sm");
+        if (!hasData() || !Files.notExists(snapshots)) {
+            return;
+        }
+        try (var files = Files.list(groupDirectory())) {
+            var renamed = files.filter(
+                            file -> String.valueOf(file.getFileName()).startsWith("sm.tmp"))
+                    .max(Comparator.naturalOrder());
+            if (renamed.isPresent()) {
+                Files.move(renamed.get(), snapshots);
+            } else {
+                Files.createDirectory(snapshots);
+            }
+        }
+    }
+
     static Path voteFile(Path groupDirectory) {
         return groupDirectory.resolve("current").resolve("raft-meta");
     }
@@ -67,6 +87,7 @@ public record RaftDirectory(Path path) {
     ///
     /// @return a line for the log; empty if nothing is damaged
     public Optional<String> setAsideIfDamaged() throws IOException {
+        restoreSnapshots();
         var damaged = hasData() ? LogCheck.damagedFile(path, peerFile()) : Optional.<Path>empty();
         if (damaged.isEmpty()) {
             return Optional.empty();

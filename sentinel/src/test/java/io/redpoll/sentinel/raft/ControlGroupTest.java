@@ -295,6 +295,22 @@ class ControlGroupTest {
         }
     }
 
+    @Test
+    void memberStartsAfterACrashInTheInstallationOfASnapshot() throws Exception {
+        RaftDirectory files;
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            member.group.propose(joining("a"));
+            files = member.group.directory();
+        }
+        Files.move(files.groupDirectory().resolve("sm"), files.groupDirectory().resolve("sm.tmp20270101-000000_000"));
+
+        assertEquals(Optional.empty(), files.setAsideIfDamaged());
+        try (var member = new TestMember(directory, SELF, List.of(SELF))) {
+            assertNotNull(member.group.division().getStateMachine().getLatestSnapshot());
+            assertEquals("a", member.group.state().sentinels().getFirst().getId());
+        }
+    }
+
     /// If Ratis cannot write a vote, it still renames the empty temporary file.
     @Test
     @Needs(TIME)
