@@ -100,16 +100,15 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// Never stops. gRPC needs it to end a call, even after the channel has terminated, and a blocking caller would
     /// otherwise wait for ever.
-    private static final EventLoop LOOP = EventLoops.make(
-                    1, Thread.ofPlatform().name("watch").daemon().factory())
-            .next();
+    private static @Nullable EventLoop sharedLoop;
 
+    private final EventLoop loop = sharedLoop();
     private final Supplier<SentinelEntry> self;
     private final PeerChannels peers;
     private final Logins logins;
     private final TlsContext tls;
     private final Bootstrap toClientSide = new Bootstrap()
-            .group(LOOP)
+            .group(loop)
             .channelFactory(FileDescriptors::newSocket)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
             .option(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READS)
@@ -168,9 +167,19 @@ public final class RpcChannels implements Probes, AutoCloseable {
         handOver = run;
     }
 
+    /// Not in a static initializer, which the JVM would never try again if no file descriptor was free.
+    private static synchronized EventLoop sharedLoop() {
+        if (sharedLoop == null) {
+            sharedLoop = EventLoops.make(
+                            1, Thread.ofPlatform().name("watch").daemon().factory())
+                    .next();
+        }
+        return sharedLoop;
+    }
+
     /// The thread of all probes.
     public EventLoop loop() {
-        return LOOP;
+        return loop;
     }
 
     /// The shard service of a node of this shard, with a time limit for each call.
@@ -403,10 +412,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private void onLoop(Runnable task) {
-        if (LOOP.inEventLoop()) {
+        if (loop.inEventLoop()) {
             task.run();
         } else {
-            LOOP.execute(task);
+            loop.execute(task);
         }
     }
 
@@ -482,7 +491,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private ManagedChannel build(String host, int port, PeerChannels channels) {
         var channel = channels.to(host, port)
                 .executor(threads)
-                .eventLoopGroup(LOOP)
+                .eventLoopGroup(loop)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .withOption(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READS)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX);
