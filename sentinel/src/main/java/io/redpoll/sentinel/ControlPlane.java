@@ -218,12 +218,12 @@ public final class ControlPlane implements AutoCloseable {
             return;
         }
         hasNews.set(false);
-        endIfRemoved();
-        if (!isRemoved && group.leader().isEmpty()) {
-            membership.locateSoon();
-        }
         long pauseNs = BUSY_PAUSE_NS;
         try {
+            endIfRemoved();
+            if (!isRemoved && group.leader().isEmpty()) {
+                membership.locateSoon();
+            }
             pauseNs = health.tick();
             boolean isBusy = supervisors.tick();
             pauseNs = isBusy ? Math.min(pauseNs, BUSY_PAUSE_NS) : pauseNs;
