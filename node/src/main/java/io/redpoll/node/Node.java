@@ -288,10 +288,7 @@ public final class Node implements AutoCloseable {
                 this);
         health = new NodeHealth(state, member, shutdown, loops);
         var replicaBroadcast = new ReplicaBroadcast(member);
-        member.onSaid(said -> {
-            BusService.takeOfMaster(channels, said);
-            replicaBroadcast.passOn(said);
-        });
+        member.onSaid(said -> BusService.takeOfMaster(channels, said, replicaBroadcast::passOn));
         var greeting = new NodeHelloInfo(
                 Dialect.of(config), state, member::isShownAsMaster, () -> ClusterConfig.availabilityZone(config));
         config.follow(MonitoringConfig::of, dispatch.logs()::configure);

@@ -32,13 +32,15 @@ public final class BusService extends BusGrpc.BusImplBase {
     }
 
     /// Delivers a message from this node's master to all subscribers here, without delaying the replication for long.
-    public static void takeOfMaster(Channels channels, Publication publication) {
-        ifCopyFits(
-                publication,
-                () -> channels.publishOfMaster(
-                        publication.getChannel().toByteArray(),
-                        publication.getPayload().toByteArray(),
-                        publication.getSharded()));
+    ///
+    /// @param replicas gets a copy. The original may keep its whole encoded message, which can be much larger
+    public static void takeOfMaster(Channels channels, Publication publication, Consumer<Publication> replicas) {
+        ifCopyFits(publication, () -> {
+            var channel = publication.getChannel().toByteArray();
+            var payload = publication.getPayload().toByteArray();
+            channels.publishOfMaster(channel, payload, publication.getSharded());
+            replicas.accept(Publications.wrap(channel, payload, publication.getSharded()));
+        });
     }
 
     /// Drops the message if the heap has no room for a copy.

@@ -14,9 +14,14 @@ public final class Publications {
 
     /// Copies the channel and the message.
     public static Publication of(Slice channel, Slice message, boolean sharded) {
+        return wrap(channel.toBytes(), message.toBytes(Channels.MESSAGE_BYTES_MAX), sharded);
+    }
+
+    /// The arrays must not change afterwards.
+    static Publication wrap(byte[] channel, byte[] message, boolean sharded) {
         return Publication.newBuilder()
-                .setChannel(UnsafeByteOperations.unsafeWrap(channel.toBytes()))
-                .setPayload(UnsafeByteOperations.unsafeWrap(message.toBytes(Channels.MESSAGE_BYTES_MAX)))
+                .setChannel(UnsafeByteOperations.unsafeWrap(channel))
+                .setPayload(UnsafeByteOperations.unsafeWrap(message))
                 .setSharded(sharded)
                 .build();
     }

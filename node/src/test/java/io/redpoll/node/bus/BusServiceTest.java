@@ -2,10 +2,14 @@ package io.redpoll.node.bus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.StreamObserver;
+import io.redpoll.node.pubsub.Channels;
 import io.redpoll.proto.rpc.DeliverySummary;
 import io.redpoll.proto.rpc.Publication;
 import io.redpoll.testing.Await;
+import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -35,6 +39,18 @@ class BusServiceTest {
         assertEquals(BusService.DELIVERIES_MAX, begun.get());
         mayEnd.complete(true);
         Await.until("all messages are delivered", () -> begun.get() == CALLS);
+    }
+
+    @Test
+    void messageForReplicasDoesNotKeepWhatTheMasterSent() {
+        var encoded = new byte[1 << 20];
+        var received = Publication.newBuilder().setPayload(UnsafeByteOperations.unsafeWrap(encoded, 0, 1));
+        var passed = new ArrayList<Publication>();
+
+        BusService.takeOfMaster(new Channels(), received.build(), passed::add);
+
+        encoded[0] = 1;
+        assertEquals(ByteString.copyFrom(new byte[1]), passed.getFirst().getPayload());
     }
 
     private static final class IgnoredReplies implements StreamObserver<DeliverySummary> {
