@@ -25,7 +25,10 @@ final class LogRecovery implements PeriodicCheck {
     private final Path directory;
     private boolean wasFull;
     private boolean wasSilent;
-    private boolean isFailureLogged;
+    private boolean hasFailed;
+
+    /// Only a restart of the process sets such a log aside.
+    private boolean isDamaged;
 
     LogRecovery(ControlGroup group, Path directory) {
         this.group = group;
@@ -67,13 +70,21 @@ final class LogRecovery implements PeriodicCheck {
         }
     }
 
+    /// Ratis never frees a log that it has failed to open. So it gets another try only if that can succeed.
     private void resume() throws IOException {
+        if (isDamaged) {
+            return;
+        }
         try {
+            if (hasFailed) {
+                group.directory().requireIntact();
+            }
             group.resume();
-            isFailureLogged = false;
+            hasFailed = false;
         } catch (IOException failure) {
-            if (!isFailureLogged) {
-                isFailureLogged = true;
+            isDamaged = failure instanceof DamagedLogException;
+            if (!hasFailed) {
+                hasFailed = true;
                 LOG.log(
                         Level.WARNING,
                         "This sentinel takes no part in failovers. If that lasts, restart it. {0}",

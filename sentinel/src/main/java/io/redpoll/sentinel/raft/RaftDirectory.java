@@ -95,6 +95,14 @@ public record RaftDirectory(Path path) {
         return Optional.of(setAside("The Raft log is damaged at " + damaged.get()));
     }
 
+    /// @throws IOException if a file is damaged, or cannot be read
+    void requireIntact() throws IOException {
+        var damaged = LogCheck.damagedFile(path, peerFile());
+        if (damaged.isPresent()) {
+            throw new IOException("cannot read " + damaged.get());
+        }
+    }
+
     /// Moves the data out of the way, and returns a line for the log.
     public String setAside(String reason) throws IOException {
         var aside = path.resolveSibling(path.getFileName() + ".damaged");

@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.raft;
 
 import static io.redpoll.testing.Need.TIME;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -262,7 +263,9 @@ class ForgedMessagesTest {
         append(10, other, 9);
         member.group.suspend();
 
-        assertThrows(DamagedLogException.class, member.group::resume);
+        var recovery = new LogRecovery(member.group, member.group.directory().path());
+        assertThrows(DamagedLogException.class, recovery::check);
+        assertDoesNotThrow(recovery::check, "it is not opened again");
     }
 
     /// The log keeps entries after the snapshot, from an earlier term than the snapshot's.
