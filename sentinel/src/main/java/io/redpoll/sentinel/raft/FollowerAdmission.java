@@ -231,7 +231,9 @@ final class FollowerAdmission {
 
     private void chargeLog() throws IOException {
         var log = division().getRaftLog();
-        for (long index = division().getInfo().getLastAppliedIndex() + 1; index < log.getNextIndex(); index++) {
+        // A snapshot that is not loaded yet can put the log's end far beyond the last applied entry.
+        long first = Math.max(division().getInfo().getLastAppliedIndex(), log.getSnapshotIndex()) + 1;
+        for (long index = first; index < log.getNextIndex(); index++) {
             var entry = log.get(index);
             if (entry != null) {
                 chargeUnapplied(entry);
