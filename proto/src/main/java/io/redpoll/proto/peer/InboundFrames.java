@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// too many of them.
 ///
 /// gRPC merges a run of small frames into a copy on the heap when a large frame follows, and releases them. It keeps
-/// the
-/// large frame as long as that copy, so the large frame takes over their charges.
+/// the large frame as long as that copy, so the large frame takes over their charges.
 final class InboundFrames extends ChannelDuplexHandler {
     // RFC 9113: after the preface, each frame has a header that begins with the length of its payload, in 24 bits.
     private static final int PREFACE_BYTES = 24;
