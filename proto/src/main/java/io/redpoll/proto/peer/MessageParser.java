@@ -1,8 +1,6 @@
 package io.redpoll.proto.peer;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.Descriptors.Descriptor;
-import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.MethodDescriptor.Marshaller;
@@ -10,14 +8,10 @@ import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 
 /// Parses a message of a peer, and charges its heap before it is allocated.
 final class MessageParser {
-    private static final Map<Descriptor, Boolean> HAS_BYTES = new ConcurrentHashMap<>();
-
     @FunctionalInterface
     interface Charges {
         /// Throws if the memory is refused.
@@ -37,16 +31,13 @@ final class MessageParser {
         encoded.close();
         var marshaller = (PrototypeMarshaller<M>) type;
         var prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
-        charges.charge(ParsedSize.of(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes)));
+        var size = new ParsedSize(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes));
+        // A field that points into the encoded message keeps all of it. An unknown field can be in any part that the
+        // receiver keeps, such as a cluster map. So the fields of such a message are copies.
+        boolean isCopied = size.hasUnknownBytes();
+        charges.charge(size.objectBytes() + (isCopied ? size.dataBytes() : 0));
         var in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-        // A field that points into the encoded message keeps all of it. So unknown fields of maps must be copies.
-        in.enableAliasing(HAS_BYTES.computeIfAbsent(prototype.getDescriptorForType(), MessageParser::hasBytes));
+        in.enableAliasing(!isCopied);
         return marshaller.getMessageClass().cast(prototype.getParserForType().parseFrom(in));
-    }
-
-    private static boolean hasBytes(Descriptor type) {
-        return type.getFields().stream()
-                .anyMatch(field -> field.getType() == FieldDescriptor.Type.BYTES
-                        || (field.getType() == FieldDescriptor.Type.MESSAGE && hasBytes(field.getMessageType())));
     }
 }

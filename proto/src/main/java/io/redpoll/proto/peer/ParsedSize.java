@@ -15,7 +15,14 @@ public final class ParsedSize {
     private static final int OBJECT_BYTES = 48;
     private static final int UNKNOWN_FIELD_BYTES = 512;
 
-    private ParsedSize() {}
+    private final long objectBytes;
+    private long dataBytes;
+    private boolean hasUnknownBytes;
+
+    /// Reads the whole message: see [#of(Descriptor, CodedInputStream)].
+    ParsedSize(Descriptor type, CodedInputStream in) throws IOException {
+        objectBytes = estimate(type, in);
+    }
 
     /// The size of a message that is already parsed; [Integer#MAX_VALUE] if a peer would refuse it as malformed.
     public static long of(Message message) {
@@ -31,6 +38,24 @@ public final class ParsedSize {
     /// @param type a type that does not contain itself, so that it bounds the recursion
     /// @throws IOException if the message is malformed
     public static long of(Descriptor type, CodedInputStream in) throws IOException {
+        return new ParsedSize(type, in).objectBytes();
+    }
+
+    long objectBytes() {
+        return objectBytes;
+    }
+
+    /// The length of all fields of type `bytes`, which [#objectBytes] does not include.
+    long dataBytes() {
+        return dataBytes;
+    }
+
+    /// Whether the message has an unknown field, at any depth, that protobuf keeps like a field of type `bytes`.
+    boolean hasUnknownBytes() {
+        return hasUnknownBytes;
+    }
+
+    private long estimate(Descriptor type, CodedInputStream in) throws IOException {
         long bytes = OBJECT_BYTES + (long) Long.BYTES * type.toProto().getFieldCount();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             int wireType = WireFormat.getTagWireType(tag);
@@ -40,15 +65,18 @@ public final class ParsedSize {
             var field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             if (field == null || field.getLiteType().getWireType() != wireType) {
                 long length = skip(in, tag);
-                bytes += UNKNOWN_FIELD_BYTES + (field != null && field.isPackable() ? 2 * length * Long.BYTES : length);
+                boolean isPacked = field != null && field.isPackable();
+                bytes += UNKNOWN_FIELD_BYTES + (isPacked ? 2 * length * Long.BYTES : length);
+                hasUnknownBytes |= !isPacked && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
                 int outerLimit = in.pushLimit(in.readRawVarint32());
-                bytes += of(field.getMessageType(), in);
+                bytes += estimate(field.getMessageType(), in);
                 in.popLimit(outerLimit);
             } else {
                 long length = skip(in, tag);
                 bytes += field.isRepeated() || wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? OBJECT_BYTES : 0;
                 bytes += field.getType() == FieldDescriptor.Type.STRING ? 2 * length : 0;
+                dataBytes += field.getType() == FieldDescriptor.Type.BYTES ? length : 0;
             }
         }
         return bytes;
