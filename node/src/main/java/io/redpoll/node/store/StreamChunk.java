@@ -53,6 +53,11 @@ final class StreamChunk {
         return Listpack.next(Listpack.next(Listpack.first(chunk)));
     }
 
+    /// The size of the field names in the master entry, with the numbers around them.
+    static long namesBytes(long chunk) {
+        return firstEntry(chunk) - names(chunk);
+    }
+
     /// The listpack entry that holds the flags of the last stream entry.
     static long last(long chunk) {
         long at = Listpack.last(chunk);
@@ -120,12 +125,28 @@ final class StreamChunk {
 
     /// Whether the field names in `words` are those of the master entry, in the same order.
     static boolean hasSameFields(long chunk, IntFunction<Slice> words, int from, int pairs) {
-        long at = names(chunk);
-        if (Listpack.number(at) != pairs) {
+        return hasNames(names(chunk), 1, words, from, pairs);
+    }
+
+    /// Whether an entry that is not deleted stores the field names in `words` itself.
+    static boolean hasEntryWithOwnNames(long chunk, IntFunction<Slice> words, int from, int pairs) {
+        long names = Listpack.number(names(chunk));
+        for (long entry = firstEntry(chunk); Listpack.orNone(entry) != 0; entry = skip(entry, elements(entry, names))) {
+            if (Listpack.number(entry) == 0 && hasNames(skip(entry, HEAD_NUMBERS), 2, words, from, pairs)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// @param count the listpack entry with the number of the names that follow it
+    /// @param stride the number of listpack entries from one name to the next
+    private static boolean hasNames(long count, int stride, IntFunction<Slice> words, int from, int pairs) {
+        if (Listpack.number(count) != pairs) {
             return false;
         }
-        for (int i = 0; i < pairs; i++) {
-            at = Listpack.next(at);
+        long at = skip(count, 1);
+        for (int i = 0; i < pairs; i++, at = skip(at, stride)) {
             if (!Listpack.equals(at, words.apply(from + 2 * i))) {
                 return false;
             }
@@ -206,7 +227,7 @@ final class StreamChunk {
         long first = firstEntry(chunk);
         long kept = Math.min(deleted(chunk), DELETED_KEPT_MAX);
         long bytes = Listpack.EMPTY_BYTES + 2L * Listpack.entryBytes(live(chunk) + kept);
-        bytes += usesNames(chunk) ? first - names(chunk) : numbersBytes(SMALLEST_NAMES);
+        bytes += usesNames(chunk) ? namesBytes(chunk) : numbersBytes(SMALLEST_NAMES);
         for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
             next = skip(entry, elements(entry, names));
             if (!isDeleted(entry)) {

@@ -31,6 +31,9 @@ public final class Streams {
     /// plus the chunk's if it is the first entry.
     private static final int ENTRY_NUMBERS = 12;
 
+    /// A replay ends a chunk early only if its entries take about this much, so that chunks stay worth their overhead.
+    private static final int EARLY_END_BYTES_MIN = 1024;
+
     private static final int FIELDS_SKIPPED_IN_A_STEP = 10;
     private static final int FIELDS_WRITTEN_IN_A_STEP = 2;
     private static final int BYTES_WRITTEN_IN_A_STEP = 200;
@@ -215,7 +218,7 @@ public final class Streams {
     /// @param words returns the field names and values in alternation, starting at index `from`
     public void append(StreamId id, IntFunction<Slice> words, int from, int pairs) {
         long textBytes = textBytes(words, from, pairs);
-        if (!goToLastChunk() || isFull(textBytes, pairs)) {
+        if (!goToLastChunk() || isFull(textBytes, pairs) || (isReplaying() && needsOwnChunk(words, from, pairs))) {
             addChunk(id, words, from, pairs);
         } else {
             appendToChunk(id, words, from, pairs);
@@ -271,6 +274,22 @@ public final class Streams {
         return (bytesMax > 0 && Listpack.bytes(chunk) + Math.max(textBytes, pairs) >= bytesMax)
                 || !fits(textBytes, pairs)
                 || (entriesMax > 0 && StreamChunk.live(chunk) + StreamChunk.deleted(chunk) >= entriesMax);
+    }
+
+    /// Whether an entry consists mostly of names that the chunk would store a second time, and the chunk may end.
+    ///
+    /// A replay can begin its chunks at other entries than the original stream did. It would then store long names
+    /// in each entry, although the original shared them. The present names may have to be stored again for a later
+    /// entry, so the chunk's entries must take at least as much as these.
+    private boolean needsOwnChunk(IntFunction<Slice> words, int from, int pairs) {
+        if (StreamChunk.hasSameFields(chunk, words, from, pairs)) {
+            return false;
+        }
+        long ownBytes = StreamChunk.ownBytes(0, 0, words, from, pairs);
+        long sharedBytes = StreamChunk.namesBytes(chunk);
+        return ownBytes > 2 * StreamChunk.sameBytes(0, 0, words, from, pairs)
+                && Listpack.bytes(chunk) - sharedBytes + ownBytes >= Math.max(EARLY_END_BYTES_MIN, sharedBytes)
+                && StreamChunk.hasEntryWithOwnNames(chunk, words, from, pairs);
     }
 
     private boolean fits(long textBytes, int pairs) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A stream is not larger after a load. Otherwise a node with a memory limit might not start again.
+/// A stream is not much larger after a load. Otherwise a node with a memory limit might not start again.
 class StreamLoadTest {
     private static final String LONG_NAME = "n".repeat(1344);
 
@@ -72,12 +73,55 @@ class StreamLoadTest {
         });
     }
 
+    /// A replay compacts the first chunk, so that its next chunks would begin with the short name.
+    @Test
+    void replaySharesLongNamesAfterADeletion() throws IOException {
+        assertGrowthInRestartAtMost(1.5, "yes", client -> {
+            client.ask("XADD s 1-* " + LONG_NAME + " 1");
+            client.ask("XADD s 1-* a 1");
+            client.ask("XDEL s 1-0");
+            client.ask("XADD s 1-* " + LONG_NAME + " 1");
+            client.ask("XADD s 1-* " + LONG_NAME + " 1");
+            client.ask("XADD s 1-* a " + "v".repeat(1320));
+            client.ask("XADD s 1-* a 1");
+            addMostlyLongNames(client);
+        });
+    }
+
+    /// The first chunk is full, but not after a load, which drops its deleted entries.
+    @Test
+    void replaySharesLongNamesAfterARewrite() throws IOException {
+        assertGrowthInRestartAtMost(1.5, "yes", client -> {
+            for (int i = 0; i < 100; i++) {
+                client.ask("XADD s 1-* a 1");
+            }
+            client.ask("XTRIM s MAXLEN 1");
+            long rewrites = client.info("aof_rewrites");
+            client.ask("BGREWRITEAOF");
+            Await.until(
+                    "the file is rewritten",
+                    () -> client.info("aof_rewrites") > rewrites && client.info("aof_rewrite_in_progress") == 0);
+            addMostlyLongNames(client);
+        });
+    }
+
+    /// Three entries with the long name fill a chunk, unless it shares that name.
+    private static void addMostlyLongNames(RespClient client) throws IOException {
+        for (int i = 0; i < 2_000; i++) {
+            client.ask("XADD s 1-* " + (i % 4 < 3 ? LONG_NAME : "a") + " 1");
+        }
+    }
+
     @FunctionalInterface
     private interface Writes {
         void send(RespClient client) throws IOException;
     }
 
     private void assertNoGrowthInRestart(String appendOnly, Writes writes) throws IOException {
+        assertGrowthInRestartAtMost(1, appendOnly, writes);
+    }
+
+    private void assertGrowthInRestartAtMost(double factor, String appendOnly, Writes writes) throws IOException {
         String[] directives = {
             "--dir", directory.toString(), "--appendonly", appendOnly, "--stream-idmp-maxsize", "1000"
         };
@@ -94,7 +138,7 @@ class StreamLoadTest {
         try (var node = TestServers.start(directives);
                 var client = new RespClient(node.port())) {
             assertEquals(entries, client.ask("XRANGE s - +"));
-            assertTrue(usage(client) <= bytes, usage(client) + " bytes instead of " + bytes);
+            assertTrue(usage(client) <= factor * bytes, usage(client) + " bytes instead of " + bytes);
         }
     }
 
