@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /// too many of them.
 ///
 /// gRPC merges a run of small frames into a copy on the heap when a large frame follows, and releases them. It keeps
-/// the large frame as long as that copy, so the large frame takes over their charges.
+/// the large frame as long as that copy, so the large frame takes over their charges. Only a cancelled call can keep a
+/// copy longer: see [PeerMemory.Usage#noteCopy].
 final class InboundFrames extends ChannelDuplexHandler {
     // RFC 9113: after the preface, each frame has a header that begins with the length of its payload, in 24 bits.
     private static final int PREFACE_BYTES = 24;
@@ -167,6 +168,9 @@ final class InboundFrames extends ChannelDuplexHandler {
             passing = null;
             frame.release();
         }
+        if (charge.copiedBytes > 0) {
+            usage.noteCopy(charge.copiedBytes);
+        }
     }
 
     private boolean isYielding() {
@@ -224,6 +228,7 @@ final class InboundFrames extends ChannelDuplexHandler {
         private final int length;
         private int heapBytes = BUFFER_OVERHEAD_BYTES;
         private int ownShortfallBytes;
+        private int copiedBytes;
 
         FrameCharge(ChannelHandlerContext context, int length) {
             this.context = context;
@@ -249,6 +254,7 @@ final class InboundFrames extends ChannelDuplexHandler {
             if (large != null) {
                 large.heapBytes += heapBytes + length - BUFFER_OVERHEAD_BYTES;
                 large.ownShortfallBytes += ownShortfallBytes;
+                large.copiedBytes += length;
                 usage.charge(length - BUFFER_OVERHEAD_BYTES, -length);
             } else {
                 shortfallBytes.addAndGet(-ownShortfallBytes);

@@ -135,6 +135,10 @@ final class PeerMemory {
         @GuardedBy("this")
         private long ownClosedBytes;
 
+        /// The largest copy of frames that gRPC has made. Charged for each running call.
+        @GuardedBy("this")
+        private long copyBytesMax;
+
         private Usage(boolean isTrusted, Runnable disconnect) {
             this.isTrusted = isTrusted;
             this.disconnect = disconnect;
@@ -189,14 +193,32 @@ final class PeerMemory {
             }
         }
 
-        /// Keeps the connection charged until [#endCall()], even if it is closed meanwhile.
-        synchronized void beginCall() {
-            if (runningCalls++ == 0) {
-                closedConnections.charge(ownClosedBytes);
+        /// Notes that gRPC has merged frames into a copy. A request that ends inside such a copy keeps all of it, also
+        /// after its call is cancelled and the frames are released. May close any connection.
+        void noteCopy(long bytes) {
+            synchronized (this) {
+                if (bytes <= copyBytesMax) {
+                    return;
+                }
+                add(runningCalls * (bytes - copyBytesMax), 0);
+                copyBytesMax = bytes;
             }
+            makeRoom();
+        }
+
+        /// Keeps the connection charged until [#endCall()], even if it is closed meanwhile. May close any connection.
+        void beginCall() {
+            synchronized (this) {
+                if (runningCalls++ == 0) {
+                    closedConnections.charge(ownClosedBytes);
+                }
+                add(copyBytesMax, 0);
+            }
+            makeRoom();
         }
 
         synchronized void endCall() {
+            add(-copyBytesMax, 0);
             if (--runningCalls == 0) {
                 closedConnections.release(ownClosedBytes);
             }
@@ -214,7 +236,9 @@ final class PeerMemory {
         void close() {
             synchronized (this) {
                 if (!isClosed) {
-                    ownClosedBytes = Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + keptHeapBytes);
+                    long heldBytes =
+                            CONNECTION_BYTES + HEADER_TABLE_BYTES + keptHeapBytes + runningCalls * copyBytesMax;
+                    ownClosedBytes = Math.min(ownHeapBytes, heldBytes);
                     closedConnections.charge(runningCalls > 0 ? ownClosedBytes : 0);
                 }
                 add(-ownHeapBytes, -ownNativeBytes);

@@ -11,9 +11,14 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.grpc.internal.CompositeReadableBuffer;
+import io.grpc.internal.ForwardingReadableBuffer;
+import io.grpc.internal.ReadableBuffers;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -140,6 +145,26 @@ class InboundFramesTest {
     }
 
     @Test
+    void copyOfSmallFramesIsChargedUntilItsCancelledCallEnds() {
+        var usage = new PeerMemory(8 << 20).open(true, () -> {});
+        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, false), new GrpcBuffer());
+        var received = Unpooled.buffer();
+        for (int i = 0; i < 40; i++) {
+            received.writeBytes(frame(DATA, 0, 1, new byte[1000]));
+        }
+        received.writeBytes(frame(DATA, 0, 1, new byte[2000]));
+        usage.beginCall();
+
+        receive(channel, received);
+        channel.finishAndReleaseAll();
+
+        long cancelled = HeapBudget.PEERS.usedBytes();
+        usage.endCall();
+        assertTrue(cancelled - HeapBudget.PEERS.usedBytes() >= 40 * 1000);
+        usage.close();
+    }
+
+    @Test
     void queuesStayChargedAfterTheyHaveGrown() {
         long before = HeapBudget.PEERS.usedBytes();
         var usage = new PeerMemory(8 << 20).open(true, () -> {});
@@ -156,6 +181,27 @@ class InboundFramesTest {
         channel.writeInbound(bytes);
         while (channel.hasPendingTasks()) {
             channel.runPendingTasks();
+        }
+    }
+
+    /// Keeps the frames as gRPC does before a call asks for a request.
+    private static final class GrpcBuffer extends ChannelInboundHandlerAdapter {
+        private final CompositeReadableBuffer unprocessed = new CompositeReadableBuffer();
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            var frame = (ByteBuf) message;
+            unprocessed.addBuffer(new ForwardingReadableBuffer(ReadableBuffers.wrap(ByteBufUtil.getBytes(frame))) {
+                @Override
+                public void close() {
+                    frame.release();
+                }
+            });
+        }
+
+        @Override
+        public void handlerRemoved(ChannelHandlerContext context) {
+            unprocessed.close();
         }
     }
 
