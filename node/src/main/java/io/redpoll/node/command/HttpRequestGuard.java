@@ -18,7 +18,7 @@ public final class HttpRequestGuard {
     /// @param name the name of the unknown command that the client sent
     /// @return whether the connection was closed
     public static boolean refuse(Slice name, Session session) {
-        if (!name.is("POST") && !name.is("Host:")) {
+        if (session.caller() != Caller.CLIENT || (!name.is("POST") && !name.is("Host:"))) {
             return false;
         }
         LOG.log(

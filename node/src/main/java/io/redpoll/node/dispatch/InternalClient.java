@@ -84,7 +84,7 @@ public final class InternalClient implements AutoCloseable {
     /// Like [#run(int)].
     ///
     /// @return the replies, valid until the next call
-    /// @throws IllegalArgumentException if the text is not a sequence of whole commands
+    /// @throws IllegalArgumentException if the text is not a sequence of whole commands, or a reply is too large
     public RespWriter ask(int database) throws InterruptedException {
         return askWhile(database, _ -> true);
     }
@@ -108,6 +108,9 @@ public final class InternalClient implements AutoCloseable {
                 requireDataCommands();
             }
             int done = dispatcher.run(session, requests);
+            if (session.isClosing()) {
+                throw new IllegalArgumentException("the reply to a command is too large");
+            }
             if (done > 0) {
                 from = requests.end(done - 1);
             } else {

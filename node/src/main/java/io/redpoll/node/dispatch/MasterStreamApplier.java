@@ -36,11 +36,11 @@ public final class MasterStreamApplier implements AutoCloseable {
     private final Dispatcher dispatcher;
     private final int databases;
     private final BiConsumer<String, String> failed;
-    private final Session session;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final RespReader rest = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
     private final Slice word = new Slice();
+    private Session session = newSession();
     private boolean isAcknowledgementWanted;
     private long openBytes;
 
@@ -50,16 +50,21 @@ public final class MasterStreamApplier implements AutoCloseable {
         this.databases = dispatch.keyspace().databases();
         this.failed = failed;
         dispatcher.waitForLocks();
-        session = Session.within(
+    }
+
+    private static Session newSession() {
+        var session = Session.within(
                 Caller.MASTER, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
         session.importSource(true);
+        return session;
     }
 
     /// Resets the state, so that the next byte is read as the start of a command.
     ///
     /// @param database the database that the last SELECT chose
     public void begin(int database) {
-        dispatcher.closed(session);
+        endSession();
+        session = newSession();
         reader.reset();
         openBytes = 0;
         session.db(database);
@@ -81,7 +86,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// @param givenUp checked while commands are held back; true ends the wait
     /// @return the number of bytes consumed by the commands that ran
     /// @throws IllegalStateException if the bytes are not commands, select a database that does not exist, delete
-    ///     slots, or make a command or a transaction too large for the heap
+    ///     slots, or make a command, a transaction or a reply too large
     public long run(long address, long length, BooleanSupplier givenUp) throws InterruptedException {
         if (!CommandMemory.heapHasRoomFor(reader.knownArguments())) {
             throw new IllegalStateException("it sent a command with too many arguments for the heap");
@@ -96,6 +101,9 @@ public final class MasterStreamApplier implements AutoCloseable {
         long done = address;
         while (requests.count() > 0) {
             int count = dispatcher.run(session, requests);
+            if (session.isClosing()) {
+                throw new IllegalStateException("it sent a command whose reply is too large");
+            }
             look(count);
             session.reply().clear();
             if (count > 0) {
@@ -227,6 +235,10 @@ public final class MasterStreamApplier implements AutoCloseable {
 
     @Override
     public void close() {
+        endSession();
+    }
+
+    private void endSession() {
         dispatcher.closed(session);
         session.reply().release();
     }

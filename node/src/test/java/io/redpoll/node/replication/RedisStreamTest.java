@@ -49,6 +49,14 @@ class RedisStreamTest {
         assertEquals("$x", ours.ask("GET text"));
     }
 
+    /// These names close the connection of a client.
+    @Test
+    void linesOfAnHttpRequestAreSkippedLikeOtherUnknownCommands() throws IOException {
+        var link = master.nextLink().sendEmptyFile();
+        link.send(command("POST / HTTP/1.1") + command("Host: example") + command("INCR number"));
+        awaitReply("$1", "GET number");
+    }
+
     /// Together, the errors are longer than a buffer can be.
     @Test
     @Rotates
