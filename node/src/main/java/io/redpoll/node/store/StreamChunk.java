@@ -60,7 +60,12 @@ final class StreamChunk {
 
     /// The listpack entry that holds the flags of the last stream entry.
     static long last(long chunk) {
-        long at = Listpack.last(chunk);
+        return startOf(chunk, Listpack.last(chunk));
+    }
+
+    /// The listpack entry that holds the flags of the stream entry that ends with `end`.
+    private static long startOf(long chunk, long end) {
+        long at = end;
         for (long left = Listpack.number(at); left > 0; left--) {
             at = Listpack.previous(chunk, at);
         }
@@ -128,13 +133,20 @@ final class StreamChunk {
         return hasNames(names(chunk), 1, words, from, pairs);
     }
 
-    /// Whether an entry that is not deleted stores the field names in `words` itself.
-    static boolean hasEntryWithOwnNames(long chunk, IntFunction<Slice> words, int from, int pairs) {
-        long names = Listpack.number(names(chunk));
-        for (long entry = firstEntry(chunk); Listpack.orNone(entry) != 0; entry = skip(entry, elements(entry, names))) {
+    /// Whether one of the last entries stores the field names in `words` itself, and is not deleted.
+    ///
+    /// @param elementsMax how many listpack entries the search may walk over
+    static boolean hasRecentEntryWithNames(
+            long chunk, long elementsMax, IntFunction<Slice> words, int from, int pairs) {
+        long left = elementsMax;
+        long end = Listpack.last(chunk);
+        while (Listpack.number(end) > 0 && Listpack.number(end) < left) { // the master entry ends with 0
+            left -= Listpack.number(end) + 1;
+            long entry = startOf(chunk, end);
             if (Listpack.number(entry) == 0 && hasNames(skip(entry, HEAD_NUMBERS), 2, words, from, pairs)) {
                 return true;
             }
+            end = Listpack.previous(chunk, entry);
         }
         return false;
     }

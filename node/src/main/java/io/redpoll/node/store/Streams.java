@@ -286,10 +286,13 @@ public final class Streams {
             return false;
         }
         long ownBytes = StreamChunk.ownBytes(0, 0, words, from, pairs);
+        // An element takes at least two bytes. So if the names came earlier, the entries since then outweigh them.
+        if (ownBytes <= 2 * StreamChunk.sameBytes(0, 0, words, from, pairs)
+                || !StreamChunk.hasRecentEntryWithNames(chunk, ownBytes / 2, words, from, pairs)) {
+            return false;
+        }
         long sharedBytes = StreamChunk.namesBytes(chunk);
-        return ownBytes > 2 * StreamChunk.sameBytes(0, 0, words, from, pairs)
-                && Listpack.bytes(chunk) - sharedBytes + ownBytes >= Math.max(EARLY_END_BYTES_MIN, sharedBytes)
-                && StreamChunk.hasEntryWithOwnNames(chunk, words, from, pairs);
+        return Listpack.bytes(chunk) - sharedBytes + ownBytes >= Math.max(EARLY_END_BYTES_MIN, sharedBytes);
     }
 
     private boolean fits(long textBytes, int pairs) {
