@@ -91,6 +91,7 @@ public final class RdbLoad {
                 } else {
                     loadPart();
                     next(code, libraries);
+                    requireNotCancelled();
                 }
                 if (reader.position() - summed >= SUM_BYTES) {
                     addUp(reader.position());
@@ -134,7 +135,7 @@ public final class RdbLoad {
                 reader.count();
                 reader.count();
             }
-            case RdbOpcode.AUX -> aux(reader.key().toString(), reader.auxValue());
+            case RdbOpcode.AUX -> aux(reader.auxText(), reader.auxText());
             case RdbOpcode.SLOT_INFO -> {
                 for (int i = 0; i < 3; i++) {
                     reader.count();
@@ -220,9 +221,13 @@ public final class RdbLoad {
             if (isLarge) {
                 loaders.finish();
             }
-            if (givenUp.getAsBoolean()) {
-                throw new IOException("loading was cancelled");
-            }
+            requireNotCancelled();
+        }
+    }
+
+    private void requireNotCancelled() throws IOException {
+        if (givenUp.getAsBoolean()) {
+            throw new IOException("loading was cancelled");
         }
     }
 

@@ -392,10 +392,16 @@ public final class RdbReader implements AutoCloseable {
         };
     }
 
-    /// Reads the value of an AUX field. Returns an empty text if it is longer than any value that is used here.
-    String auxValue() throws RdbException {
-        var value = string(second);
-        return value.length() > AUX_BYTES_MAX ? "" : new String(value.toBytes(AUX_BYTES_MAX), StandardCharsets.UTF_8);
+    /// Reads the name or the value of an AUX field. Returns an empty text if it is longer than any that is used here.
+    String auxText() throws RdbException {
+        long first = at;
+        long before = expandedPosition();
+        skipString();
+        if (expandedPosition() - before > AUX_BYTES_MAX) {
+            return "";
+        }
+        at = first;
+        return new String(string(second).toBytes(AUX_BYTES_MAX), StandardCharsets.UTF_8);
     }
 
     /// Reads the source of a function library, and copies it to the heap.

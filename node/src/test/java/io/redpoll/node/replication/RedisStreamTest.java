@@ -128,6 +128,15 @@ class RedisStreamTest {
         awaitReply("$1", "GET key");
     }
 
+    @ParameterizedTest
+    @ValueSource(chars = {2, 32})
+    void auxiliaryFieldWithALongNameIsSkipped(char lengthIn64KiB) throws IOException {
+        var auxiliaryField = "\u00fa\u0080\0" + lengthIn64KiB + "\0\0" + "n".repeat(lengthIn64KiB << 16) + "\1v";
+        master.nextLink().sendFile(auxiliaryField).send(command("SET key 1"));
+
+        awaitReply("$1", "GET key");
+    }
+
     /// The length 0x80 is followed by four bytes. This one is 48 MiB, more than a library may have.
     @Test
     void longAuxiliaryFieldIsSkipped() throws IOException {
