@@ -165,7 +165,7 @@ final class PeerMemory {
         }
 
         private synchronized long heapBytes() {
-            return ownHeapBytes;
+            return ownHeapBytes + runningCalls * copyBytesMax;
         }
 
         private synchronized long nativeBytes() {
@@ -200,10 +200,14 @@ final class PeerMemory {
                 if (bytes <= copyBytesMax) {
                     return;
                 }
-                add(runningCalls * (bytes - copyBytesMax), 0);
+                chargeCopies(runningCalls * (bytes - copyBytesMax));
                 copyBytesMax = bytes;
             }
             makeRoom();
+        }
+
+        private synchronized void chargeCopies(long bytes) {
+            (isClosed ? closedConnections : heap).charge(bytes);
         }
 
         /// Keeps the connection charged until [#endCall()], even if it is closed meanwhile. May close any connection.
@@ -212,13 +216,13 @@ final class PeerMemory {
                 if (runningCalls++ == 0) {
                     closedConnections.charge(ownClosedBytes);
                 }
-                add(copyBytesMax, 0);
+                chargeCopies(copyBytesMax);
             }
             makeRoom();
         }
 
         synchronized void endCall() {
-            add(-copyBytesMax, 0);
+            chargeCopies(-copyBytesMax);
             if (--runningCalls == 0) {
                 closedConnections.release(ownClosedBytes);
             }
@@ -236,10 +240,10 @@ final class PeerMemory {
         void close() {
             synchronized (this) {
                 if (!isClosed) {
-                    long heldBytes =
-                            CONNECTION_BYTES + HEADER_TABLE_BYTES + keptHeapBytes + runningCalls * copyBytesMax;
-                    ownClosedBytes = Math.min(ownHeapBytes, heldBytes);
+                    ownClosedBytes = Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + keptHeapBytes);
                     closedConnections.charge(runningCalls > 0 ? ownClosedBytes : 0);
+                    heap.release(runningCalls * copyBytesMax);
+                    closedConnections.charge(runningCalls * copyBytesMax);
                 }
                 add(-ownHeapBytes, -ownNativeBytes);
                 isClosed = true;

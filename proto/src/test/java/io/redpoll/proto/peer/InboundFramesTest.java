@@ -165,6 +165,25 @@ class InboundFramesTest {
     }
 
     @Test
+    void closedConnectionIsChargedOnlyForTheCopiesOfItsRunningCalls() {
+        var memory = new PeerMemory(1 << 20);
+        var usage = memory.open(true, () -> {});
+        for (int i = 0; i < 100; i++) {
+            usage.beginCall();
+        }
+        usage.noteCopy(100_000);
+        assertTrue(usage.isClosed());
+
+        for (int i = 0; i < 99; i++) {
+            usage.endCall();
+        }
+
+        assertEquals(100_000, memory.closedBytes());
+        usage.endCall();
+        assertEquals(0, memory.closedBytes());
+    }
+
+    @Test
     void queuesStayChargedAfterTheyHaveGrown() {
         long before = HeapBudget.PEERS.usedBytes();
         var usage = new PeerMemory(8 << 20).open(true, () -> {});
