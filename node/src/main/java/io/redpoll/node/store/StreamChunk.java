@@ -53,11 +53,6 @@ final class StreamChunk {
         return Listpack.next(Listpack.next(Listpack.first(chunk)));
     }
 
-    /// The size of the field names in the master entry, with the numbers around them.
-    static long namesBytes(long chunk) {
-        return firstEntry(chunk) - names(chunk);
-    }
-
     /// The listpack entry that holds the flags of the last stream entry.
     static long last(long chunk) {
         return startOf(chunk, Listpack.last(chunk));
@@ -133,22 +128,29 @@ final class StreamChunk {
         return hasNames(names(chunk), 1, words, from, pairs);
     }
 
-    /// Whether one of the last entries stores the field names in `words` itself, and is not deleted.
+    /// Whether at least `count` entries at the end of the chunk store the field names in `words` themselves. Deleted
+    /// entries do not count.
     ///
-    /// @param elementsMax how many listpack entries the search may walk over
-    static boolean hasRecentEntryWithNames(
-            long chunk, long elementsMax, IntFunction<Slice> words, int from, int pairs) {
-        long left = elementsMax;
+    /// @param gapMax the search ends if the average gap between these entries exceeds this many listpack entries
+    static boolean repeatsNames(long chunk, long count, long gapMax, IntFunction<Slice> words, int from, int pairs) {
+        if (count > live(chunk)) {
+            return false;
+        }
+        long found = 0;
+        long walked = 0;
         long end = Listpack.last(chunk);
-        while (Listpack.number(end) > 0 && Listpack.number(end) < left) { // the master entry ends with 0
-            left -= Listpack.number(end) + 1;
+        while (found < count && Listpack.number(end) > 0) { // the master entry ends with 0
+            walked += Listpack.number(end) + 1;
+            if (walked > (found + 1) * gapMax) {
+                return false;
+            }
             long entry = startOf(chunk, end);
             if (Listpack.number(entry) == 0 && hasNames(skip(entry, HEAD_NUMBERS), 2, words, from, pairs)) {
-                return true;
+                found++;
             }
             end = Listpack.previous(chunk, entry);
         }
-        return false;
+        return found == count;
     }
 
     /// @param count the listpack entry with the number of the names that follow it
@@ -239,7 +241,7 @@ final class StreamChunk {
         long first = firstEntry(chunk);
         long kept = Math.min(deleted(chunk), DELETED_KEPT_MAX);
         long bytes = Listpack.EMPTY_BYTES + 2L * Listpack.entryBytes(live(chunk) + kept);
-        bytes += usesNames(chunk) ? namesBytes(chunk) : numbersBytes(SMALLEST_NAMES);
+        bytes += usesNames(chunk) ? first - names(chunk) : numbersBytes(SMALLEST_NAMES);
         for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
             next = skip(entry, elements(entry, names));
             if (!isDeleted(entry)) {

@@ -31,7 +31,7 @@ public final class Streams {
     /// plus the chunk's if it is the first entry.
     private static final int ENTRY_NUMBERS = 12;
 
-    /// A replay ends a chunk early only if its entries take about this much, so that chunks stay worth their overhead.
+    /// A replay ends a chunk early only if it would reach this size, so that chunks stay worth their overhead.
     private static final int EARLY_END_BYTES_MIN = 1024;
 
     private static final int FIELDS_SKIPPED_IN_A_STEP = 10;
@@ -276,23 +276,23 @@ public final class Streams {
                 || (entriesMax > 0 && StreamChunk.live(chunk) + StreamChunk.deleted(chunk) >= entriesMax);
     }
 
-    /// Whether an entry consists mostly of names that the chunk would store a second time, and the chunk may end.
+    /// Whether an entry consists mostly of names that the chunk does not share, and these would fill half of it.
     ///
     /// A replay can begin its chunks at other entries than the original stream did. It would then store long names
-    /// in each entry, although the original shared them. The present names may have to be stored again for a later
-    /// entry, so the chunk's entries must take at least as much as these.
+    /// in each entry, although the original shared them. A new chunk may have to store the other names again. These
+    /// take less than half of the chunk, so ending it costs no more than the repeated names already have.
     private boolean needsOwnChunk(IntFunction<Slice> words, int from, int pairs) {
         if (StreamChunk.hasSameFields(chunk, words, from, pairs)) {
             return false;
         }
         long ownBytes = StreamChunk.ownBytes(0, 0, words, from, pairs);
-        // An element takes at least two bytes. So if the names came earlier, the entries since then outweigh them.
-        if (ownBytes <= 2 * StreamChunk.sameBytes(0, 0, words, from, pairs)
-                || !StreamChunk.hasRecentEntryWithNames(chunk, ownBytes / 2, words, from, pairs)) {
+        long namesBytes = ownBytes - StreamChunk.sameBytes(0, 0, words, from, pairs);
+        long bytes = Listpack.bytes(chunk) + ownBytes;
+        if (bytes < EARLY_END_BYTES_MIN || 2 * namesBytes <= ownBytes) {
             return false;
         }
-        long sharedBytes = StreamChunk.namesBytes(chunk);
-        return Listpack.bytes(chunk) - sharedBytes + ownBytes >= Math.max(EARLY_END_BYTES_MIN, sharedBytes);
+        // An element takes at least two bytes, so the entries in longer gaps outweigh the names.
+        return StreamChunk.repeatsNames(chunk, Math.max(1, bytes / 2 / namesBytes), ownBytes / 2, words, from, pairs);
     }
 
     private boolean fits(long textBytes, int pairs) {

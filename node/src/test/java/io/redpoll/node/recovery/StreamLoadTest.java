@@ -105,6 +105,16 @@ class StreamLoadTest {
         });
     }
 
+    @Test
+    void repeatedShortNamesDoNotEndAChunkThatSharesALongOne() throws IOException {
+        assertNoGrowthInRestart("yes", client -> {
+            for (int i = 0; i < 1_000; i++) {
+                var shortName = (i / 3 % 2 == 0 ? "x" : "y").repeat(14);
+                client.ask("XADD s 1-* " + (i % 100 % 3 == 0 ? "n".repeat(1_000) : shortName) + " 1");
+            }
+        });
+    }
+
     /// Three entries with the long name fill a chunk, unless it shares that name.
     private static void addMostlyLongNames(RespClient client) throws IOException {
         for (int i = 0; i < 2_000; i++) {
