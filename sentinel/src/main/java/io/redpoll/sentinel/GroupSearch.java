@@ -74,10 +74,15 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
                         + ". That is normal if they have never run");
                 return List.of();
             }
-            if (Context.current().isCancelled()) {
-                throw new InterruptedException("the call that has asked for this sentinel has ended");
-            }
+            requireCallNotCancelled();
             Thread.sleep(PAUSE_MS);
+        }
+    }
+
+    /// Ends a wait on the thread of a gRPC call whose caller has left. Does nothing on other threads.
+    static void requireCallNotCancelled() throws InterruptedException {
+        if (Context.current().isCancelled()) {
+            throw new InterruptedException("the call that has asked for this sentinel has ended");
         }
     }
 

@@ -284,6 +284,7 @@ final class Membership implements StateListener, AutoCloseable {
                 : search.await(events, initial.origin() != InitialGroup.Origin.NODE);
         var lastWarning = "";
         while (existing.stream().anyMatch(peer -> peer.member().equals(self))) {
+            GroupSearch.requireCallNotCancelled();
             try {
                 ControlGroup.retire(
                         existing,
