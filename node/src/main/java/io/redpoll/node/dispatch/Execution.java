@@ -160,7 +160,11 @@ final class Execution implements KeyChangeListener {
         }
         var session = call.session();
         var command = call.command();
-        access.begin(session.db(), session.isImportSource() ? Access.BEFORE_ALL : nowMs);
+        if (session.isImportSource()) {
+            access.beginImport(session.db());
+        } else {
+            access.begin(session.db(), nowMs);
+        }
         access.watching(notifier.isNeeded() || waits.any());
         access.reading(command.isRead);
         removedNameBytes = 0;

@@ -49,6 +49,7 @@ public final class Access {
     private boolean touching = true;
     private boolean reading;
     private boolean replacing;
+    private boolean importing;
     private boolean reaping;
     private boolean holdsAllLocks;
     private long nowMs;
@@ -94,6 +95,7 @@ public final class Access {
         hits = 0;
         misses = 0;
         replacing = false;
+        importing = false;
         if (database != table.database().number) {
             table.choose(keyspace.database(database));
         }
@@ -105,6 +107,17 @@ public final class Access {
             countsUses = policyCounts;
             clock = countsUses ? Frequency.initial(time) : KeyRecord.clockOf(time);
         }
+    }
+
+    /// Like [#begin(int, long)], for a client that imports data. No key has expired for it, but it is no replay.
+    public void beginImport(int database) {
+        begin(database, BEFORE_ALL);
+        importing = true;
+    }
+
+    /// Whether the command has run before: on a master, or before a restart.
+    boolean isReplaying() {
+        return nowMs == BEFORE_ALL && !importing;
     }
 
     /// The limits when the command began. Values are sized by them, so CONFIG SET must not change them half-way.

@@ -385,16 +385,10 @@ final class Listpack {
 
     /// Appends all entries of another block. This one must have enough free bytes.
     static void append(long listpack, long other) {
-        append(listpack, start(other), end(other), count(other));
-    }
-
-    /// Appends `count` entries of another block, which begin at `from` and end before `to`.
-    static void append(long listpack, long from, long to, int count) {
-        int total = count(listpack) + count;
-        Memory.copy(from, end(listpack), to - from);
-        Memory.putInt(listpack, (int) (bytes(listpack) + to - from));
-        Memory.putByte(end(listpack), (byte) END);
-        putCount(listpack, total);
+        int count = count(listpack) + count(other);
+        Memory.copy(start(other), end(listpack), bytes(other) - HEADER_BYTES);
+        Memory.putInt(listpack, bytes(listpack) + bytes(other) - EMPTY_BYTES);
+        putCount(listpack, count);
     }
 
     private static void putCount(long listpack, int count) {

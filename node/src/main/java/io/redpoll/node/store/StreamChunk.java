@@ -14,7 +14,7 @@ import java.util.function.IntFunction;
 /// ```
 ///
 /// The chunk's id is that of its first entry; the ids of all entries are stored relative to it. It is stored beside the
-/// reference to the chunk. A deleted entry is only marked, and stays until its chunk is freed or compacted. This class
+/// reference to the chunk. A deleted entry is only marked, and stays until its chunk is freed or rebuilt. This class
 /// defines the layout; the caller owns the block.
 final class StreamChunk {
     static final int DELETED = 1;
@@ -23,18 +23,8 @@ final class StreamChunk {
     /// The count of numbers in the master entry.
     static final int MASTER_NUMBERS = 4;
 
-    /// The end of a master entry with one name, which the format requires.
-    private static final int[] SMALLEST_NAMES = {1, 0, 0};
-
-    /// The end of an entry with one field of its own.
-    private static final int[] SMALLEST_FIELDS = {1, 0, 0, 6};
-
     /// The numbers at the start of an entry: its flags and its id.
     private static final int HEAD_NUMBERS = 3;
-
-    /// How many deleted entries a compacted chunk keeps, without their fields. The first one may have the chunk's id.
-    /// With the others, a chunk with few deletions is full after as many entries as the original.
-    private static final int DELETED_KEPT_MAX = 8;
 
     private StreamChunk() {}
 
@@ -193,12 +183,6 @@ final class StreamChunk {
         Listpack.insert(chunk, Listpack.end(chunk), number);
     }
 
-    private static void add(long chunk, int[] numbers) {
-        for (int number : numbers) {
-            add(chunk, number);
-        }
-    }
-
     private static void add(long chunk, Slice text) {
         Listpack.insert(chunk, Listpack.end(chunk), text);
     }
@@ -235,75 +219,27 @@ final class StreamChunk {
         Listpack.replace(chunk, entry, Listpack.number(entry) | DELETED);
     }
 
-    /// The size of the block that [#compact(long, long)] writes.
-    static long compactBytes(long chunk) {
+    /// The size of the names in the master entry.
+    static long sharedNamesBytes(long chunk) {
+        return firstEntry(chunk) - names(chunk);
+    }
+
+    /// The size of the deleted entries, and of the shared names if no other entry uses them.
+    static long unusedBytes(long chunk) {
         long names = Listpack.number(names(chunk));
-        long first = firstEntry(chunk);
-        long kept = Math.min(deleted(chunk), DELETED_KEPT_MAX);
-        long bytes = Listpack.EMPTY_BYTES + 2L * Listpack.entryBytes(live(chunk) + kept);
-        bytes += usesNames(chunk) ? first - names(chunk) : numbersBytes(SMALLEST_NAMES);
-        for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
+        long bytes = 0;
+        boolean usesNames = false;
+        for (long entry = firstEntry(chunk), next; Listpack.orNone(entry) != 0; entry = next) {
             next = skip(entry, elements(entry, names));
-            if (!isDeleted(entry)) {
-                bytes += next - entry;
-            } else if (kept-- > 0) {
-                bytes += skip(entry, HEAD_NUMBERS) - entry + numbersBytes(SMALLEST_FIELDS);
-            }
+            long flags = Listpack.number(entry);
+            usesNames |= flags == SAME_FIELDS;
+            bytes += (flags & DELETED) == 0 ? 0 : next - entry;
         }
-        return bytes;
-    }
-
-    /// Writes a copy of a chunk without the fields of deleted entries, and without names that no other entry uses.
-    static void compact(long chunk, long target) {
-        int names = (int) Listpack.number(names(chunk));
-        long first = firstEntry(chunk);
-        long kept = Math.min(deleted(chunk), DELETED_KEPT_MAX);
-        Listpack.create(target);
-        add(target, live(chunk));
-        add(target, kept);
-        if (usesNames(chunk)) {
-            Listpack.append(target, names(chunk), first, names + 2);
-        } else {
-            add(target, SMALLEST_NAMES);
-        }
-        for (long entry = first, next; Listpack.orNone(entry) != 0; entry = next) {
-            int elements = elements(entry, names);
-            next = skip(entry, elements);
-            if (!isDeleted(entry)) {
-                Listpack.append(target, entry, next, elements);
-            } else if (kept-- > 0) {
-                add(target, DELETED);
-                Listpack.append(target, Listpack.next(entry), skip(entry, HEAD_NUMBERS), HEAD_NUMBERS - 1);
-                add(target, SMALLEST_FIELDS);
-            }
-        }
-    }
-
-    /// Whether an entry that is not deleted has the names of the master entry.
-    private static boolean usesNames(long chunk) {
-        long names = Listpack.number(names(chunk));
-        for (long entry = firstEntry(chunk); Listpack.orNone(entry) != 0; entry = skip(entry, elements(entry, names))) {
-            if (Listpack.number(entry) == SAME_FIELDS) {
-                return true;
-            }
-        }
-        return false;
+        return usesNames ? bytes : bytes + sharedNamesBytes(chunk);
     }
 
     private static long firstEntry(long chunk) {
         return skip(names(chunk), Listpack.number(names(chunk)) + 2);
-    }
-
-    private static boolean isDeleted(long entry) {
-        return (Listpack.number(entry) & DELETED) != 0;
-    }
-
-    private static long numbersBytes(int[] numbers) {
-        long bytes = 0;
-        for (int number : numbers) {
-            bytes += Listpack.entryBytes(number);
-        }
-        return bytes;
     }
 
     /// The number of listpack entries in a stream entry.

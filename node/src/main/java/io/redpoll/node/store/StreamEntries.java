@@ -53,6 +53,15 @@ public final class StreamEntries {
         return this;
     }
 
+    /// Begins before the first entry of a chunk that belongs to no stream.
+    StreamEntries openChunk(long only, long onlyMs, long onlySeq) {
+        limit(StreamId.MIN, StreamId.MAX);
+        isBackward = false;
+        hasTree = false;
+        enter(only, onlyMs, onlySeq);
+        return this;
+    }
+
     /// Begins before the first entry from `from` on; ends after `to`.
     StreamEntries open(CountedTree tree, long root, StreamId from, StreamId to) {
         limit(from, to);
@@ -276,6 +285,17 @@ public final class StreamEntries {
 
     public Slice value() {
         return values.of(value);
+    }
+
+    /// The entry's names and values in alternation, by index. Fast only for ascending indexes.
+    Slice word(int index) {
+        if (index / 2 < pairs - pairsLeft - 1) {
+            read(entry);
+        }
+        while (pairs - pairsLeft <= index / 2) {
+            nextField();
+        }
+        return index % 2 == 0 ? field() : value();
     }
 
     /// The chunk that contains the entry.

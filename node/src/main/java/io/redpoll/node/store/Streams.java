@@ -2,7 +2,6 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -31,8 +30,9 @@ public final class Streams {
     /// plus the chunk's if it is the first entry.
     private static final int ENTRY_NUMBERS = 12;
 
-    /// A replay ends a chunk early only if it would reach this size, so that chunks stay worth their overhead.
-    private static final int EARLY_END_BYTES_MIN = 1024;
+    /// A replay ends a chunk early only if the copies of an entry's names would reach this size, so that chunks stay
+    /// worth their overhead.
+    private static final int REPEATED_NAMES_BYTES_MIN = 1024;
 
     private static final int FIELDS_SKIPPED_IN_A_STEP = 10;
     private static final int FIELDS_WRITTEN_IN_A_STEP = 2;
@@ -154,11 +154,11 @@ public final class Streams {
     /// The time of the command, or the current time during replay. Used for the times at which consumers were last
     /// seen.
     public long nowMs() {
-        return isReplaying() ? access.clockMs() : access.nowMs();
+        return access.nowMs() == Access.BEFORE_ALL ? access.clockMs() : access.nowMs();
     }
 
     boolean isReplaying() {
-        return access.nowMs() == Access.BEFORE_ALL;
+        return access.isReplaying();
     }
 
     /// Whether there is an entry with that id.
@@ -276,23 +276,26 @@ public final class Streams {
                 || (entriesMax > 0 && StreamChunk.live(chunk) + StreamChunk.deleted(chunk) >= entriesMax);
     }
 
-    /// Whether an entry consists mostly of names that the chunk does not share, and these would fill half of it.
+    /// Whether an entry consists mostly of names that the chunk does not share, and a new chunk for them is worth it.
     ///
     /// A replay can begin its chunks at other entries than the original stream did. It would then store long names
-    /// in each entry, although the original shared them. A new chunk may have to store the other names again. These
-    /// take less than half of the chunk, so ending it costs no more than the repeated names already have.
+    /// in each entry, although the original shared them. Like the rule for ski rental (Karlin et al., "Competitive
+    /// snoopy caching"), two conditions keep the size within a small factor of that with any other chunks:
+    ///
+    /// - The new names have taken [#REPEATED_NAMES_BYTES_MIN], so that short ones cannot keep out long ones.
+    /// - The entries take twice as much as the shared names, which a later chunk may have to store again.
     private boolean needsOwnChunk(IntFunction<Slice> words, int from, int pairs) {
         if (StreamChunk.hasSameFields(chunk, words, from, pairs)) {
             return false;
         }
         long ownBytes = StreamChunk.ownBytes(0, 0, words, from, pairs);
         long namesBytes = ownBytes - StreamChunk.sameBytes(0, 0, words, from, pairs);
-        long bytes = Listpack.bytes(chunk) + ownBytes;
-        if (bytes < EARLY_END_BYTES_MIN || 2 * namesBytes <= ownBytes) {
+        if (2 * namesBytes <= ownBytes) {
             return false;
         }
         // An element takes at least two bytes, so the entries in longer gaps outweigh the names.
-        return StreamChunk.repeatsNames(chunk, Math.max(1, bytes / 2 / namesBytes), ownBytes / 2, words, from, pairs);
+        return StreamChunk.repeatsNames(chunk, REPEATED_NAMES_BYTES_MIN / namesBytes, ownBytes / 2, words, from, pairs)
+                && Listpack.bytes(chunk) + namesBytes >= 3 * StreamChunk.sharedNamesBytes(chunk);
     }
 
     private boolean fits(long textBytes, int pairs) {
@@ -306,10 +309,13 @@ public final class Streams {
     }
 
     private void addChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        StreamChunk.create(allocateChunk(id, StreamChunk.bytes(words, from, pairs)), words, from, pairs);
+        chunk = allocateChunk(id, StreamChunk.bytes(words, from, pairs));
+        chunkMs = id.ms();
+        chunkSeq = id.seq();
+        StreamChunk.create(chunk, words, from, pairs);
     }
 
-    /// Returns the address of a new last chunk, which the caller must write.
+    /// Returns the address of a new chunk, which the caller must write.
     private long allocateChunk(StreamId id, long bytes) {
         if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK && bytes <= CHUNK_BYTES_MAX) {
             resizeRecord(bytes);
@@ -406,32 +412,32 @@ public final class Streams {
             return;
         }
         StreamChunk.setCounts(chunk, live, StreamChunk.deleted(chunk) + count);
-        if (isReplaying()) {
-            compactIfMostlyUnused();
+        if (isReplaying() && 4 * StreamChunk.unusedBytes(chunk) >= Listpack.bytes(chunk)) {
+            rebuildChunk();
         }
     }
 
     /// A replay can divide the entries into other chunks than the original stream had. A deleted entry that was freed
     /// there with its chunk must not stay here. Other streams keep their deleted entries, so that approximate
     /// trimming removes the same entries as in Redis.
-    private void compactIfMostlyUnused() {
-        long bytes = StreamChunk.compactBytes(chunk);
-        long before = StreamChunk.blockBytes(chunk);
-        if (2 * bytes > before) {
-            return;
+    ///
+    /// The remaining entries are added anew. [#needsOwnChunk] may have let them store their names for the sake of
+    /// shared names that are now unused, and that may take only a third of the chunk.
+    private void rebuildChunk() {
+        long bytes = StreamChunk.blockBytes(chunk);
+        long copy = StreamMemory.copyBlock(cache, chunk, bytes);
+        var remaining = changedEntries.openChunk(copy, chunkMs, chunkSeq);
+        IntFunction<Slice> words = remaining::word;
+        removeChunk();
+        for (boolean isFirst = true; remaining.next(); isFirst = false) {
+            int pairs = remaining.fields();
+            if (isFirst || !fits(textBytes(words, 0, pairs), pairs) || needsOwnChunk(words, 0, pairs)) {
+                addChunk(remaining.id(), words, 0, pairs);
+            } else {
+                appendToChunk(remaining.id(), words, 0, pairs);
+            }
         }
-        long smaller = cache.allocate(bytes);
-        StreamChunk.compact(chunk, smaller);
-        assert StreamChunk.blockBytes(smaller) == bytes;
-        if (StreamRoot.hasTree(root())) {
-            tree.replaceItem(StreamRoot.chunks(root()), chunkMs, chunkSeq, chunk, smaller);
-            cache.free(chunk, before);
-            chunk = smaller;
-        } else {
-            Memory.copy(smaller, chunk, bytes);
-            cache.free(smaller, bytes);
-            resizeChunk(bytes);
-        }
+        cache.free(copy, bytes);
     }
 
     private void removeChunk() {

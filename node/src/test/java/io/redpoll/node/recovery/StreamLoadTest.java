@@ -73,7 +73,7 @@ class StreamLoadTest {
         });
     }
 
-    /// A replay compacts the first chunk, so that its next chunks would begin with the short name.
+    /// A replay rebuilds the first chunk, so that its next chunks would begin with the short name.
     @Test
     void replaySharesLongNamesAfterADeletion() throws IOException {
         assertGrowthInRestartAtMost(1.5, "yes", client -> {

@@ -30,7 +30,7 @@ class StreamReplayTest {
     }
 
     @Test
-    void onlyEntryOfACompactedChunkIsFoundByItsId() throws IOException {
+    void onlyEntryOfARebuiltChunkIsFoundByItsId() throws IOException {
         try (var node = node();
                 var peer = new RespClient(node.port())) {
             peer.ask("XADD s 1-1 f " + "x".repeat(200));
@@ -61,6 +61,22 @@ class StreamReplayTest {
                 var peer = new RespClient(node.port())) {
             assertEquals(entries, peer.ask("XRANGE s - +"));
             assertTrue(Long.parseLong(peer.ask("MEMORY USAGE s").substring(1)) < bytes / 2);
+        }
+    }
+
+    /// A replay may store more than a chunk that was rebuilt on its master.
+    @Test
+    void importingClientKeepsDeletedEntriesLikeOtherClients() throws IOException {
+        try (var node = TestServers.start("--import-mode", "yes");
+                var peer = new RespClient(node.port())) {
+            assertEquals("+OK", peer.ask("CLIENT IMPORT-SOURCE ON"));
+            peer.ask("XADD s 1-1 f " + "x".repeat(200));
+            peer.ask("XADD s 2-1 f y");
+            var bytes = peer.ask("MEMORY USAGE s");
+
+            assertEquals(":1", peer.ask("XDEL s 1-1"));
+
+            assertEquals(bytes, peer.ask("MEMORY USAGE s"));
         }
     }
 
