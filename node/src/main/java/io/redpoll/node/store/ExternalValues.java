@@ -85,7 +85,7 @@ final class ExternalValues {
 
     private static long tableBytes(long value, long samples) {
         long root = MemberTable.root(value);
-        long table = 0;
+        long table = Directory.is(root) ? Directory.blockBytes(root) : 0;
         long members = 0;
         long sampled = 0;
         long position = 0;

@@ -195,16 +195,15 @@ final class MemberTable {
         }
     }
 
-    /// Builds the table anew if most of its segments are empty. Segments never merge, and the work of commands is
-    /// estimated from the number of members.
+    /// Builds the table anew if most of its segments are empty, or if it has a large directory and needs none. Segments
+    /// never merge, and the work of commands is estimated from the number of members.
     void compactIfSparse() {
         long sparse = root(home);
         if (!Directory.is(sparse) || count() > 1L << Directory.depth(sparse)) {
             return;
         }
-        var segmentCount = new int[1];
-        SegmentedHashTable.forEachSegment(sparse, _ -> segmentCount[0]++);
-        if (segmentCount[0] <= SPARE_SEGMENTS_MAX + count() / 16) {
+        if (count() > Segment.capacity(Segment.BUCKETS_MAX)
+                && segmentCount(sparse) <= SPARE_SEGMENTS_MAX + count() / 16) {
             return;
         }
         Memory.putLong(home, 0);
@@ -217,6 +216,12 @@ final class MemberTable {
             }
         });
         SegmentedHashTable.free(cache, sparse);
+    }
+
+    private static int segmentCount(long root) {
+        var count = new int[1];
+        SegmentedHashTable.forEachSegment(root, _ -> count[0]++);
+        return count[0];
     }
 
     private void unlink() {

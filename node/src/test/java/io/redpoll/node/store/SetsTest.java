@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.bytes.KeyHash;
 import io.redpoll.proto.bytes.Memory;
+import io.redpoll.proto.bytes.Numbers;
 import io.redpoll.proto.bytes.Slice;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
@@ -107,6 +109,29 @@ class SetsTest {
             assertEquals(size, content("d").size());
             store.delete("d");
         }
+    }
+
+    /// A client can find such members by the order of SSCAN.
+    @Test
+    void directoryForSimilarHashesIsCountedAndFreed() {
+        int sharedBits = 12;
+        var text = Slice.of("8 digits");
+        var members = IntStream.iterate(10_000_000, i -> i + 1)
+                .filter(i -> KeyHash.of(text.address(), Numbers.write(text.address(), i)) >>> -sharedBits == 0)
+                .limit(1_002)
+                .mapToObj(Integer::toString)
+                .toList();
+        long emptyBytes = store.slab.usedExactly();
+
+        members.forEach(member -> add("s", member));
+
+        long shownBytes = store.with("s", key -> store.access.keys().bytes(key, Long.MAX_VALUE));
+        assertTrue(shownBytes > 0.9 * (store.slab.usedExactly() - emptyBytes), shownBytes + " bytes");
+
+        members.subList(1, members.size()).forEach(member -> remove("s", member));
+
+        long bytes = store.slab.usedExactly() - emptyBytes;
+        assertTrue(bytes < 1_000, bytes + " bytes");
     }
 
     /// Iterations would otherwise still visit all former segments.
