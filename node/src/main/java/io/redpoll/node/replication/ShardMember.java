@@ -73,6 +73,9 @@ public final class ShardMember implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ShardMember.class.getName());
     private static final long FAILOVER_MS_MAX = TimeUnit.DAYS.toMillis(1);
 
+    /// The longest pause that a sentinel may ask for. No command of an operator ends it.
+    private static final long PAUSE_MS_MAX = 10_000;
+
     /// How long a hand-over waits for replicas to confirm earlier replies.
     private static final long CONFIRMATION_NS_MAX = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -376,6 +379,12 @@ public final class ShardMember implements AutoCloseable {
     }
 
     synchronized PauseReply pause(PauseRequest request) {
+        if (Integer.toUnsignedLong(request.getMilliseconds()) > PAUSE_MS_MAX) {
+            return PauseReply.newBuilder()
+                    .setReason("a pause may last at most " + PAUSE_MS_MAX + " ms")
+                    .setPosition(data.position())
+                    .build();
+        }
         if (!role.isLeading(request.getEpoch())) {
             return PauseReply.newBuilder()
                     .setReason(

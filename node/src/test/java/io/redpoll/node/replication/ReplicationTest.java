@@ -348,6 +348,18 @@ class ReplicationTest {
     }
 
     @Test
+    void pauseOfManyDaysIsRefused() {
+        var a = nodes.start("a", portA, AOF);
+        for (int milliseconds : new int[] {Integer.MAX_VALUE, -1}) {
+            var request = PauseRequest.newBuilder().setEpoch(1).setMilliseconds(milliseconds);
+            assertEquals(
+                    "a pause may last at most 10000 ms",
+                    a.shard.pause(request.build()).getReason());
+        }
+        assertEquals("OK", a.call("SET k 1"));
+    }
+
+    @Test
     void aReplicaCanBePromotedByHandAndStaysMaster() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB, "--replicaof", "127.0.0.1", "" + portA);
