@@ -165,7 +165,10 @@ final class PsyncLink implements MasterLink {
                     warnOnce("no data from it for " + shared.config().timeoutSeconds() + " s");
                 } catch (IOException e) {
                     warnOnce(ErrorText.of(e));
-                } catch (IllegalStateException e) {
+                } catch (RuntimeException e) {
+                    if (!(e instanceof IllegalStateException) && !lastWarning.equals(ErrorText.of(e))) {
+                        LOG.log(Level.SEVERE, "Replication from " + leader + " has met a bug in Redpoll", e);
+                    }
                     position = RedisPosition.NONE; // the same bytes would fail again
                     if (data.recovery().missingWrites().any()) {
                         caughtUp = false;
@@ -178,9 +181,6 @@ final class PsyncLink implements MasterLink {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (RuntimeException e) {
-            position = RedisPosition.NONE; // some commands may have run already
-            LOG.log(Level.SEVERE, "Replication from " + leader + " has ended because of a bug in Redpoll", e);
         } finally {
             buffer.close();
         }
