@@ -10,6 +10,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
 import io.redpoll.proto.process.MemoryCeiling;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,7 +58,14 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// The tasks of a peer's new calls keep these calls alive, also if the connection is closed to make room.
     static final int CALLS_AT_ONCE_MAX = 4;
 
+    /// The interval of probes while reading is paused.
+    private static final long PROBE_MS = 1_000;
+
+    /// A type of frames that is not defined, so that the peer must ignore them (RFC 9113, section 5.5).
+    private static final int PROBE_TYPE = 0xbb;
+
     private final PeerMemory.Usage usage;
+    private final boolean isPeerServer;
     private final boolean yieldsToTasks;
     private final InboundStreams streams;
 
@@ -72,6 +80,7 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private final AtomicBoolean isPaused = new AtomicBoolean();
     private ByteBuf unread = Unpooled.EMPTY_BUFFER;
+    private @Nullable Future<?> nextProbe;
     private boolean hasPreface;
     private boolean chargesUnsent;
     private int framesSinceYield;
@@ -92,6 +101,7 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer, boolean yieldsToTasks) {
         this.usage = usage;
+        this.isPeerServer = isPeerServer;
         this.yieldsToTasks = yieldsToTasks;
         this.streams = new InboundStreams(usage, isPeerServer);
         this.hasPreface = isPeerServer;
@@ -156,6 +166,32 @@ final class InboundFrames extends ChannelDuplexHandler {
             releaseUnread();
         }
         context.channel().config().setAutoRead(!isPaused.get() && !isYielding());
+        scheduleProbeIfPaused(context);
+    }
+
+    /// A server gets no probes, because a replica must read the last writes of a master that has crashed.
+    private void scheduleProbeIfPaused(ChannelHandlerContext context) {
+        if (isPaused.get() && !isPeerServer && nextProbe == null && !context.isRemoved()) {
+            nextProbe = context.executor().schedule(() -> probe(context), PROBE_MS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /// A socket that is not read reports neither its end nor an error. Writing to it does, and closes the channel.
+    private void probe(ChannelHandlerContext context) {
+        if (!isPaused.get()) {
+            nextProbe = null;
+            return;
+        }
+        var frame = context.alloc().buffer(HEADER_BYTES);
+        frame.writeMedium(0).writeByte(PROBE_TYPE).writeByte(0).writeInt(0);
+        context.writeAndFlush(frame).addListener(written -> {
+            nextProbe = null;
+            if (written.isSuccess()) {
+                scheduleProbeIfPaused(context);
+            } else {
+                context.close();
+            }
+        });
     }
 
     private void passFrame(ChannelHandlerContext context, int length) {
@@ -304,6 +340,9 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
+        if (nextProbe != null) {
+            nextProbe.cancel(false);
+        }
         releaseUnread();
     }
 

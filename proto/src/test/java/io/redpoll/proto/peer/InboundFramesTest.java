@@ -9,6 +9,7 @@ import static io.redpoll.testing.Http2Frames.SETTINGS;
 import static io.redpoll.testing.Http2Frames.frame;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.internal.CompositeReadableBuffer;
@@ -19,10 +20,13 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.redpoll.proto.process.HeapBudget;
+import java.io.IOException;
 import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
@@ -145,6 +149,33 @@ class InboundFramesTest {
     }
 
     @Test
+    void pausedConnectionIsClosedAfterItsPeerHasLeft() {
+        var usage = new PeerMemory(8 << 20).open(true, () -> {});
+        var socket = new ResettableSocket();
+        var channel = new EmbeddedChannel(socket, new InboundFrames(usage));
+        var received = Unpooled.buffer().writeBytes(PREFACE.getBytes(US_ASCII));
+        for (int i = 0; i < 100; i++) {
+            received.writeBytes(frame(DATA, 0, 1, new byte[1]));
+        }
+        receive(channel, received);
+        assertFalse(channel.config().isAutoRead());
+
+        passMinute(channel);
+        assertTrue(channel.isOpen());
+        socket.isReset = true;
+        passMinute(channel);
+
+        assertFalse(channel.isOpen());
+        channel.finishAndReleaseAll();
+        usage.close();
+    }
+
+    private static void passMinute(EmbeddedChannel channel) {
+        channel.advanceTimeBy(1, TimeUnit.MINUTES);
+        channel.runPendingTasks();
+    }
+
+    @Test
     void copyOfSmallFramesIsChargedUntilItsCancelledCallEnds() {
         var usage = new PeerMemory(8 << 20).open(true, () -> {});
         var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, false), new GrpcBuffer());
@@ -200,6 +231,20 @@ class InboundFramesTest {
         channel.writeInbound(bytes);
         while (channel.hasPendingTasks()) {
             channel.runPendingTasks();
+        }
+    }
+
+    private static final class ResettableSocket extends ChannelOutboundHandlerAdapter {
+        private boolean isReset;
+
+        @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            ((ByteBuf) message).release();
+            if (isReset) {
+                promise.setFailure(new IOException("Connection reset by peer"));
+            } else {
+                promise.setSuccess();
+            }
         }
     }
 
