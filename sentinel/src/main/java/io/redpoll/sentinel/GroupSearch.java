@@ -94,6 +94,7 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
             events.note("Waiting for one of " + others + " to answer, to join their group");
         }
         while (group.isEmpty()) {
+            requireCallNotCancelled();
             Thread.sleep(PAUSE_MS);
             group = group(ask());
         }
