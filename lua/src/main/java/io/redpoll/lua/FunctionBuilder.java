@@ -218,6 +218,9 @@ final class FunctionBuilder {
 
     /// Emits the code that creates the closure of a nested function.
     void closure(FunctionBuilder inner, Prototype prototype, Expression result) throws LuaSyntaxError {
+        if (functions.size() > Op.BX_MAX) {
+            throw lexer.errorOfAll("constant table overflow");
+        }
         functions.add(prototype);
         result.set(Kind.RELOCATABLE, code.emit(Op.abx(Op.CLOSURE, 0, functions.size() - 1)));
         for (var capture : inner.captures) {
@@ -667,6 +670,7 @@ final class FunctionBuilder {
         } else {
             code.emit(Op.abc(Op.SETLIST, table, b, 0));
             code.emit(batch);
+            code.label(); // that number is no instruction to merge with
         }
         freeRegister = table + 1;
     }

@@ -60,6 +60,21 @@ final class LuaBoundsTest {
         Stopping.assertStopped(run, source);
     }
 
+    /// The number of the last group of 50 items has the bits of a LOADNIL.
+    @Test
+    void nilAfterAVeryLongConstructorDoesNotChangeIt() {
+        var source = "local t = {" + "1,".repeat(819_301) + "} local a, b return #t, t[819301]";
+
+        assertEquals("819301 1", Scripts.eval(source));
+    }
+
+    @Test
+    void tooManyNestedFunctionsAreRefused() {
+        var source = "local f " + "f = function() end ".repeat(Op.BX_MAX + 2);
+
+        assertEquals("error: user_script:1: constant table overflow", Scripts.eval(source));
+    }
+
     /// With keys that collide, one rehash can take minutes.
     @Test
     void rehashIsStoppedAndKeepsTheEntries() {
