@@ -13,6 +13,7 @@ import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.util.Locale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -66,7 +67,10 @@ public final class Rewriter implements AutoCloseable {
     private volatile @Nullable Snapshot snapshot;
     private volatile boolean lastFailed;
 
-    /// Consecutive failures; cancelled rewrites do not count. Written by the thread that rewrites.
+    /// The writer at the last call of [#requestIfDue()].
+    private volatile WeakReference<@Nullable AofWriter> checkedWriter = new WeakReference<>(null);
+
+    /// Consecutive failures; cancelled rewrites do not count.
     private final AtomicInteger failures = new AtomicInteger();
 
     /// Like `failures`, with the cancelled rewrites.
@@ -101,10 +105,18 @@ public final class Rewriter implements AutoCloseable {
     }
 
     /// Begins a rewrite if the file has grown enough, or if it is not valid without one. After three failures, the next
-    /// attempt waits for a minute; after each further failure twice as long, up to an hour.
+    /// attempt waits for a minute; after each further failure twice as long, up to an hour. Failures from before
+    /// `appendonly` was switched on do not count.
     public void requestIfDue() {
         var writer = recovery.writer();
-        if (writer == null || isRunning() || isHeldBack() || mustPause()) {
+        if (writer == null || isRunning()) {
+            return;
+        }
+        if (checkedWriter.get() != writer) {
+            checkedWriter = new WeakReference<>(writer);
+            failures.set(0);
+        }
+        if (isHeldBack() || mustPause()) {
             return;
         }
         // A refused attempt would count as a failure, and so delay the first one that can succeed.
@@ -263,8 +275,11 @@ public final class Rewriter implements AutoCloseable {
         try {
             boolean whole = cuts.write(cut, content, piece -> sum.write(piece, begun.base()), true);
             if (!whole) {
-                throw new IllegalStateException(
-                        cancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile");
+                var reason = cancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
+                if (!recovery.isFileComplete()) {
+                    cancelled = true; // no write is on disk until a rewrite succeeds, so the next one must not wait
+                }
+                throw new IllegalStateException(reason);
             }
             if (begun.isRdb()) {
                 sum.end(begun.base());

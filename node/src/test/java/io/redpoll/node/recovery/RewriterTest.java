@@ -227,6 +227,25 @@ class RewriterTest {
     }
 
     @Test
+    void earlierFailuresDoNotDelayTheFirstRewriteOfANewFile() throws Exception {
+        try (var recovery = recovery();
+                var rewriter = rewriter(recovery)) {
+            recovery.start((_, _) -> {});
+            disk.failFiles("base");
+            for (int failures = 1; failures <= 3; failures++) {
+                attempt(rewriter, recovery);
+            }
+            disk.failFiles("");
+
+            recovery.configure(JournalConfigs.in("/data").build());
+            recovery.configure(config());
+            rewriter.requestIfDue();
+
+            Await.until("the file is valid", recovery::isFileComplete);
+        }
+    }
+
+    @Test
     void theProcessDoesNotEndWithoutTheFirstRewriteAfterAReplacement() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
