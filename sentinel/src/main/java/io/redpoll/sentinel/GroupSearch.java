@@ -1,6 +1,5 @@
 package io.redpoll.sentinel;
 
-import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.GroupReply;
@@ -12,6 +11,7 @@ import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.ControlState;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -50,8 +50,7 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
     ///
     /// @param mayBeFirstStart whether the others may not have started yet. If so, they count as new after a while
     /// @return empty if there is no group yet
-    /// @throws InterruptedException also if this thread serves a gRPC call that is cancelled
-    List<Peer> await(Events events, boolean mayBeFirstStart) throws InterruptedException {
+    List<Peer> await(Events events, boolean mayBeFirstStart, WaitLimit limit) throws IOException, InterruptedException {
         var unheard = new LinkedHashSet<>(others);
         long beganNs = System.nanoTime();
         while (true) {
@@ -74,15 +73,8 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
                         + ". That is normal if they have never run");
                 return List.of();
             }
-            requireCallNotCancelled();
+            limit.check();
             Thread.sleep(PAUSE_MS);
-        }
-    }
-
-    /// Ends a wait on the thread of a gRPC call whose caller has left. Does nothing on other threads.
-    static void requireCallNotCancelled() throws InterruptedException {
-        if (Context.current().isCancelled()) {
-            throw new InterruptedException("the call that has asked for this sentinel has ended");
         }
     }
 
@@ -94,7 +86,6 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
             events.note("Waiting for one of " + others + " to answer, to join their group");
         }
         while (group.isEmpty()) {
-            requireCallNotCancelled();
             Thread.sleep(PAUSE_MS);
             group = group(ask());
         }

@@ -15,6 +15,7 @@ import io.redpoll.sentinel.raft.StateListener;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -30,6 +31,9 @@ import java.util.stream.Stream;
 final class Membership implements StateListener, AutoCloseable {
     private static final long RETRY_MS = 200;
     private static final long ADDRESS_CHECK_NS = TimeUnit.SECONDS.toNanos(5);
+
+    /// How long a node waits for the group of its new sentinel. Its other changes of that sentinel wait meanwhile.
+    private static final Duration NODE_WAIT_MAX = Duration.ofSeconds(20);
 
     private final Supplier<SentinelEntry> self;
     private final InitialGroup initial;
@@ -276,15 +280,16 @@ final class Membership implements StateListener, AutoCloseable {
     /// lost its disk, that member is removed first. The removal waits until the other members have a majority.
     ///
     /// @return empty if the sentinels are all new
-    private List<Peer> groupToEnter() throws InterruptedException {
+    private List<Peer> groupToEnter() throws IOException, InterruptedException {
         var self = group.self();
+        var limit = initial.origin() == InitialGroup.Origin.NODE ? WaitLimit.of(NODE_WAIT_MAX) : WaitLimit.NONE;
         // A node names other sentinels only if they have a group, so its sentinel must not create a second one.
         var existing = initial.origin() == InitialGroup.Origin.OPERATOR
                 ? search.awaitGroup(events)
-                : search.await(events, initial.origin() != InitialGroup.Origin.NODE);
+                : search.await(events, initial.origin() != InitialGroup.Origin.NODE, limit);
         var lastWarning = "";
         while (existing.stream().anyMatch(peer -> peer.member().equals(self))) {
-            GroupSearch.requireCallNotCancelled();
+            limit.check();
             try {
                 ControlGroup.retire(
                         existing,

@@ -6,23 +6,35 @@ import io.grpc.Context;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.sentinel.raft.Member;
+import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.testing.Ports;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class GroupSearchTest {
-
     @Test
     void waitForASilentSentinelEndsWithTheCall() {
-        var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));
-        try (var channels = TestChannels.anonymous();
-                var call = Context.current().withCancellation()) {
-            var search = new GroupSearch(List.of(new Member("127.0.0.1", Ports.take(1))), List.of(), channels);
-
+        try (var call = Context.current().withCancellation()) {
             call.cancel(null);
 
-            assertThrows(InterruptedException.class, () -> call.call(() -> search.await(events, false)));
+            assertThrows(InterruptedException.class, () -> call.call(() -> awaitSilentSentinel(Duration.ofDays(1))));
+        }
+    }
+
+    @Test
+    void waitForASilentSentinelEndsAtItsTimeout() {
+        assertThrows(SocketTimeoutException.class, () -> awaitSilentSentinel(Duration.ofMillis(300)));
+    }
+
+    private static List<Peer> awaitSilentSentinel(Duration timeout) throws IOException, InterruptedException {
+        var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));
+        try (var channels = TestChannels.anonymous()) {
+            var search = new GroupSearch(List.of(new Member("127.0.0.1", Ports.take(1))), List.of(), channels);
+            return search.await(events, false, WaitLimit.of(timeout));
         }
     }
 }

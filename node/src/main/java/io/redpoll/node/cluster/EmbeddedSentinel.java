@@ -24,6 +24,7 @@ public interface EmbeddedSentinel extends AutoCloseable {
     interface Provider {
         /// Starts a sentinel and returns when it answers nodes. It takes part in the group as soon as the others agree.
         ///
+        /// @throws java.net.SocketTimeoutException if it has no data, and the others do not accept it in time
         /// @throws IOException if the directory cannot be used
         EmbeddedSentinel start(Site site) throws IOException, InterruptedException;
     }

@@ -1,5 +1,6 @@
 package io.redpoll.node.cluster;
 
+import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.tls.TlsContext;
@@ -11,6 +12,7 @@ import io.redpoll.proto.rpc.GetMapRequest;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -56,7 +58,7 @@ public final class SentinelHosting implements AutoCloseable {
     private final ScheduledExecutorService executor;
     private final Map<String, Long> failingSinceNs = new HashMap<>();
 
-    /// One permit for each thread that starts or stops the sentinel. A start may wait for ever.
+    /// One permit for each thread that starts or stops the sentinel.
     private final Semaphore threads = new Semaphore(THREADS_MAX);
 
     /// The map of the last call of [#resume(ClusterMap)], while a thread works on it or on an earlier one.
@@ -78,7 +80,7 @@ public final class SentinelHosting implements AutoCloseable {
     /// thread.
     private boolean wasListed;
 
-    /// The thread that is starting the sentinel. It may wait until other machines are up, so [#close()] interrupts it.
+    /// The thread that is starting the sentinel. It may wait long for other machines, so [#close()] interrupts it.
     private volatile @Nullable Thread starting;
 
     private volatile boolean isClosed;
@@ -138,16 +140,29 @@ public final class SentinelHosting implements AutoCloseable {
 
     private void resumeNow(ClusterMap kept) {
         try {
-            var newest = newest(kept);
-            if (isListed(newest, control.self())) {
-                start(others(newest));
-            } else {
-                deleteUnlessRunning();
+            var map = kept;
+            while (!tryResume(newest(map)) && !isClosed) {
+                var current = control.slots().map();
+                map = current.getVersion() > map.getVersion() ? current : map;
             }
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "This node cannot run its sentinel: {0}", e.getMessage());
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /// Returns false if the sentinel has no data and its group is not available yet.
+    private boolean tryResume(ClusterMap map) throws IOException, InterruptedException {
+        if (!isListed(map, control.self())) {
+            deleteUnlessRunning();
+            return true;
+        }
+        try {
+            start(others(map));
+            return true;
+        } catch (SocketTimeoutException noGroup) {
+            return false;
         }
     }
 
@@ -256,6 +271,9 @@ public final class SentinelHosting implements AutoCloseable {
 
     private synchronized void start(List<HostAndPort> others, List<HostAndPort> leaving)
             throws IOException, InterruptedException {
+        if (Context.current().isCancelled()) {
+            throw new IOException("the caller has left during an earlier start");
+        }
         starting = Thread.currentThread();
         try {
             if (sentinel == null && !isClosed) {
