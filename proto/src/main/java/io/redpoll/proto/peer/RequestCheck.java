@@ -18,8 +18,8 @@ final class RequestCheck extends Http2FrameListenerDecorator {
     private static final AsciiString ENCODING = AsciiString.of("grpc-encoding");
     private static final Pattern PATH = Pattern.compile("/[\\w./]{1,127}");
 
-    /// gRPC's clients send nine.
-    private static final int HEADERS_MAX = 16;
+    /// gRPC's clients send nine, and its servers fewer.
+    static final int HEADERS_MAX = 16;
 
     /// The heap of a header in the table for compression.
     private static final int HEADER_BYTES = 128;

@@ -79,6 +79,7 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
             int padding,
             boolean isLast)
             throws Http2Exception {
+        require(headers.size() <= RequestCheck.HEADERS_MAX);
         if (!isLast) {
             require(hasOnly(headers, STATUS, "200") && hasGrpcContent(headers));
             require(connection.stream(id).setProperty(answered, true) == null);

@@ -58,6 +58,11 @@ class ResponseCheckTest {
     }
 
     @Test
+    void responseWithManyHeadersEndsTheConnection() throws Exception {
+        assertRefused(PeerChannels.anonymous(), GRPC + " a=b".repeat(RequestCheck.HEADERS_MAX));
+    }
+
+    @Test
     void channelsWithoutMemoryLimitsAreCheckedToo() throws Exception {
         assertRefused(PeerChannels.anonymous().unbounded(), ":status=404");
     }
