@@ -32,7 +32,7 @@ public final class FailoverReadiness {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final ServingState state;
-    private final PeerChannels peers;
+    private final TemporaryChannels channels;
     private final Predicate<String> isSyncedWith;
     private final MonotonicClock clock;
 
@@ -40,7 +40,7 @@ public final class FailoverReadiness {
     public FailoverReadiness(
             ServingState state, PeerChannels peers, Predicate<String> isSyncedWith, MonotonicClock clock) {
         this.state = state;
-        this.peers = peers;
+        this.channels = new TemporaryChannels(peers);
         this.isSyncedWith = isSyncedWith;
         this.clock = clock;
     }
@@ -80,16 +80,15 @@ public final class FailoverReadiness {
     }
 
     private boolean isEmpty(NodeEntry node) {
-        var channel = peers.to(node).build();
         try {
-            var status = ShardGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(STATUS_SECONDS_MAX, TimeUnit.SECONDS)
-                    .status(StatusRequest.getDefaultInstance());
+            var status = channels.call(
+                    node,
+                    channel -> ShardGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(STATUS_SECONDS_MAX, TimeUnit.SECONDS)
+                            .status(StatusRequest.getDefaultInstance()));
             return status.getKeys() == 0;
         } catch (StatusRuntimeException unanswered) {
             return false;
-        } finally {
-            channel.shutdownNow();
         }
     }
 

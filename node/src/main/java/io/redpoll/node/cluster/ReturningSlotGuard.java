@@ -29,7 +29,7 @@ public final class ReturningSlotGuard {
     private static final int DATABASE = 0;
 
     private final ServingState state;
-    private final PeerChannels peers;
+    private final TemporaryChannels channels;
     private final Keyspace keyspace;
     private final IntFunction<@Nullable String> deleteHere;
 
@@ -37,7 +37,7 @@ public final class ReturningSlotGuard {
     public ReturningSlotGuard(
             ServingState state, PeerChannels peers, Keyspace keyspace, IntFunction<@Nullable String> deleteHere) {
         this.state = state;
-        this.peers = peers;
+        this.channels = new TemporaryChannels(peers);
         this.keyspace = keyspace;
         this.deleteHere = deleteHere;
     }
@@ -63,11 +63,14 @@ public final class ReturningSlotGuard {
     }
 
     private @Nullable String ask(NodeEntry master, int slot) {
-        var channel = peers.to(master).build();
         try {
-            var refusal = SlotReceiverGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
-                    .deleteCopies(DeleteCopiesRequest.newBuilder().setSlot(slot).build())
+            var refusal = channels.call(
+                            master,
+                            channel -> SlotReceiverGrpc.newBlockingStub(channel)
+                                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                                    .deleteCopies(DeleteCopiesRequest.newBuilder()
+                                            .setSlot(slot)
+                                            .build()))
                     .getRefusal();
             return refusal.isEmpty() ? null : refusal;
         } catch (StatusRuntimeException unanswered) {
@@ -77,8 +80,6 @@ public final class ReturningSlotGuard {
             return "Cannot ask " + master.getHost() + ":" + master.getPort()
                     + " to delete its old copies of keys in hash slot " + slot + ": "
                     + PeerErrors.reason(unanswered);
-        } finally {
-            channel.shutdownNow();
         }
     }
 

@@ -37,7 +37,7 @@ public final class SlotOwnership {
 
     private final ServingState state;
     private final ControlLink control;
-    private final PeerChannels peers;
+    private final TemporaryChannels channels;
     private final ReturningSlotGuard formerSlots;
     private final Keyspace keyspace;
     private final IntPredicate hasKeysInTransit;
@@ -54,7 +54,7 @@ public final class SlotOwnership {
             Clock clock) {
         this.state = state;
         this.control = control;
-        this.peers = peers;
+        this.channels = new TemporaryChannels(peers);
         this.formerSlots = formerSlots;
         this.keyspace = keyspace;
         this.hasKeysInTransit = hasKeysInTransit;
@@ -95,20 +95,19 @@ public final class SlotOwnership {
     }
 
     private ProposalReply askOwner(NodeEntry owner, int slot, String target) {
-        var channel = peers.to(owner).build();
         try {
-            var reply = ShardGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
-                    .giveSlot(GiveSlotRequest.newBuilder()
-                            .setSlot(slot)
-                            .setTargetId(target)
-                            .build());
+            var reply = channels.call(
+                    owner,
+                    channel -> ShardGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                            .giveSlot(GiveSlotRequest.newBuilder()
+                                    .setSlot(slot)
+                                    .setTargetId(target)
+                                    .build()));
             return control.takeMapOf(reply).join();
         } catch (StatusRuntimeException unanswered) {
             return refusal("Cannot ask " + owner.getHost() + ":" + owner.getPort()
                     + " whether it still has keys in hash slot " + slot + ": " + PeerErrors.reason(unanswered));
-        } finally {
-            channel.shutdownNow();
         }
     }
 
