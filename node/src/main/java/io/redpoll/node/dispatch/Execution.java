@@ -160,10 +160,10 @@ final class Execution implements KeyChangeListener {
         }
         var session = call.session();
         var command = call.command();
-        if (session.isImportSource()) {
+        if (session.isImportSource() && !call.isFromServer()) {
             access.beginImport(session.db());
         } else {
-            access.begin(session.db(), nowMs);
+            access.begin(session.db(), session.isImportSource() ? Access.BEFORE_ALL : nowMs);
         }
         access.watching(notifier.isNeeded() || waits.any());
         access.reading(command.isRead);

@@ -49,6 +49,19 @@ class RedisStreamTest {
         assertEquals("$x", ours.ask("GET text"));
     }
 
+    /// The master may have had other chunks, and so have freed that entry.
+    @Test
+    void deletedStreamEntriesAreFreed() throws IOException {
+        var link = master.nextLink().sendEmptyFile();
+        link.send(command("XADD s 1-1 f " + "x".repeat(2_000)) + command("XADD s 2-1 f y"));
+        link.send(command("XDEL s 1-1") + command("INCR number"));
+        awaitReply("$1", "GET number");
+
+        var bytes = ours.ask("MEMORY USAGE s");
+
+        assertTrue(Long.parseLong(bytes.substring(1)) < 1_000, bytes);
+    }
+
     /// These names close the connection of a client.
     @Test
     void linesOfAnHttpRequestAreSkippedLikeOtherUnknownCommands() throws IOException {
