@@ -23,6 +23,13 @@ final class StreamChunk {
     /// The count of numbers in the master entry.
     static final int MASTER_NUMBERS = 4;
 
+    /// The end of a deleted entry that only holds a place: one field of its own, and the count of its elements.
+    private static final int[] PLACEHOLDER_FIELDS = {1, 0, 0, 6};
+
+    /// How many deleted entries a rebuilt chunk keeps as placeholders. With them, a chunk with few deletions is full
+    /// after as many entries as the original.
+    private static final int PLACEHOLDERS_MAX = 8;
+
     /// The numbers at the start of an entry: its flags and its id.
     private static final int HEAD_NUMBERS = 3;
 
@@ -179,6 +186,25 @@ final class StreamChunk {
         add(chunk, 2L * pairs + 4);
     }
 
+    /// How many deleted entries the chunk keeps when it is rebuilt.
+    static long placeholders(long chunk) {
+        return Math.min(deleted(chunk), PLACEHOLDERS_MAX);
+    }
+
+    static long placeholderBytes(long ms, long seq) {
+        long smallNumbers = 1L + PLACEHOLDER_FIELDS.length;
+        return smallNumbers * Listpack.entryBytes(0) + Listpack.entryBytes(ms) + Listpack.entryBytes(seq);
+    }
+
+    static void appendPlaceholder(long chunk, long ms, long seq) {
+        add(chunk, DELETED);
+        add(chunk, ms);
+        add(chunk, seq);
+        for (int number : PLACEHOLDER_FIELDS) {
+            add(chunk, number);
+        }
+    }
+
     private static void add(long chunk, long number) {
         Listpack.insert(chunk, Listpack.end(chunk), number);
     }
@@ -224,10 +250,10 @@ final class StreamChunk {
         return firstEntry(chunk) - names(chunk);
     }
 
-    /// The size of the deleted entries, and of the shared names if no other entry uses them.
+    /// About how much a rebuild saves: the deleted entries, and the shared names if no other entry uses them.
     static long unusedBytes(long chunk) {
         long names = Listpack.number(names(chunk));
-        long bytes = 0;
+        long bytes = -placeholders(chunk) * placeholderBytes(0, 0);
         boolean usesNames = false;
         for (long entry = firstEntry(chunk), next; Listpack.orNone(entry) != 0; entry = next) {
             next = skip(entry, elements(entry, names));

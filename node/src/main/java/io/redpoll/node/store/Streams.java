@@ -30,7 +30,7 @@ public final class Streams {
     /// plus the chunk's if it is the first entry.
     private static final int ENTRY_NUMBERS = 12;
 
-    /// A replay ends a chunk early only if the copies of an entry's names would reach this size, so that chunks stay
+    /// A replay ends a chunk early only if the copies of an entry's names have about this size, so that chunks stay
     /// worth their overhead.
     private static final int REPEATED_NAMES_BYTES_MIN = 1024;
 
@@ -282,7 +282,7 @@ public final class Streams {
     /// in each entry, although the original shared them. Like the rule for ski rental (Karlin et al., "Competitive
     /// snoopy caching"), two conditions keep the size within a small factor of that with any other chunks:
     ///
-    /// - The new names have taken [#REPEATED_NAMES_BYTES_MIN], so that short ones cannot keep out long ones.
+    /// - The new names have taken about [#REPEATED_NAMES_BYTES_MIN], so short ones cannot keep out long ones.
     /// - The entries take twice as much as the shared names, which a later chunk may have to store again.
     private boolean needsOwnChunk(IntFunction<Slice> words, int from, int pairs) {
         if (StreamChunk.hasSameFields(chunk, words, from, pairs)) {
@@ -293,8 +293,9 @@ public final class Streams {
         if (2 * namesBytes <= ownBytes) {
             return false;
         }
+        long repeats = (REPEATED_NAMES_BYTES_MIN + namesBytes / 2) / namesBytes;
         // An element takes at least two bytes, so the entries in longer gaps outweigh the names.
-        return StreamChunk.repeatsNames(chunk, REPEATED_NAMES_BYTES_MIN / namesBytes, ownBytes / 2, words, from, pairs)
+        return StreamChunk.repeatsNames(chunk, repeats, ownBytes / 2, words, from, pairs)
                 && Listpack.bytes(chunk) + namesBytes >= 3 * StreamChunk.sharedNamesBytes(chunk);
     }
 
@@ -428,6 +429,7 @@ public final class Streams {
         long copy = StreamMemory.copyBlock(cache, chunk, bytes);
         var remaining = changedEntries.openChunk(copy, chunkMs, chunkSeq);
         IntFunction<Slice> words = remaining::word;
+        var last = lastIdOfChunk();
         removeChunk();
         for (boolean isFirst = true; remaining.next(); isFirst = false) {
             int pairs = remaining.fields();
@@ -437,7 +439,19 @@ public final class Streams {
                 appendToChunk(remaining.id(), words, 0, pairs);
             }
         }
+        appendPlaceholders(StreamChunk.placeholders(copy), last);
         cache.free(copy, bytes);
+    }
+
+    private void appendPlaceholders(long count, StreamId id) {
+        long ms = id.ms() - chunkMs;
+        long seq = id.seq() - chunkSeq;
+        long live = StreamChunk.live(chunk);
+        resizeChunk(StreamChunk.blockBytes(chunk, live + count) + count * StreamChunk.placeholderBytes(ms, seq));
+        StreamChunk.setCounts(chunk, live, count);
+        for (int i = 0; i < count; i++) {
+            StreamChunk.appendPlaceholder(chunk, ms, seq);
+        }
     }
 
     private void removeChunk() {
@@ -526,10 +540,13 @@ public final class Streams {
         if (!trim.byId()) {
             return StreamRoot.length(root()) - live >= trim.maxLength();
         }
-        long last = StreamChunk.last(chunk);
-        long ms = chunkMs + Listpack.number(Listpack.next(last));
-        long seq = chunkSeq + Listpack.number(Listpack.next(Listpack.next(last)));
-        return StreamId.compare(ms, seq, trim.minId().ms(), trim.minId().seq()) < 0;
+        return lastIdOfChunk().isBefore(trim.minId());
+    }
+
+    /// The id of the chunk's last entry, which may be deleted.
+    private StreamId lastIdOfChunk() {
+        long ms = Listpack.next(StreamChunk.last(chunk));
+        return new StreamId(chunkMs + Listpack.number(ms), chunkSeq + Listpack.number(Listpack.next(ms)));
     }
 
     private long trimInChunk(StreamTrim trim, boolean forgets) {
