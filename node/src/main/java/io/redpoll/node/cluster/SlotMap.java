@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,9 @@ public final class SlotMap {
     private static final byte ARRIVING_AT_ONCE = 1 << 4;
     private static final byte FROZEN = 1 << 5;
 
+    private static final AtomicLong SERIALS = new AtomicLong();
+
+    private final long serial = SERIALS.incrementAndGet();
     private final ClusterMap map;
     private final String self;
     private final Map<String, NodeEntry> nodeOfId = new HashMap<>();
@@ -86,6 +90,11 @@ public final class SlotMap {
         mark(frozen, FROZEN);
         movedAway = own != null ? own.getMovedAwayList() : before != null ? before.movedAway : List.of();
         mark(movedAway, MOVED_AWAY);
+    }
+
+    /// Identifies this object within the process, so that a caller can notice a change without keeping the map.
+    public long serial() {
+        return serial;
     }
 
     private void mark(List<SlotRange> ranges, byte place) {

@@ -1,7 +1,6 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
@@ -20,9 +19,9 @@ final class Router {
     private final KeysInTransit inTransit;
     private final KeyPositions positions = new KeyPositions();
 
-    /// The map that was used to route the batch's commands. If it has changed since, a command is routed again when its
-    /// slot is locked.
-    private SlotMap slots;
+    /// The serial number of the map that was used to route the batch's commands. If it has changed since, a command
+    /// is routed again when its slot is locked.
+    private long mapSerial;
 
     Router(ServingState state, Journal journal, HeldSlots held, MovingKeys moving, KeysInTransit inTransit) {
         this.state = state;
@@ -30,11 +29,10 @@ final class Router {
         this.held = held;
         this.moving = moving;
         this.inTransit = inTransit;
-        this.slots = state.slots();
     }
 
     void beginBatch() {
-        slots = state.slots();
+        mapSerial = state.slots().serial();
     }
 
     /// The keys that [#addSlots] has found last.
@@ -172,10 +170,13 @@ final class Router {
     /// moving, if the map has changed since routing, or if this node has stepped down and the map does not show it
     /// yet.
     boolean mayHaveMoved(int slot) {
-        return state.isClusterEnabled()
-                && (slots != state.slots()
-                        || !slots.isSettled(slot)
-                        || (state.is(ServingState.FOLLOWER) && slots.isMaster()));
+        if (!state.isClusterEnabled()) {
+            return false;
+        }
+        var slots = state.slots();
+        return slots.serial() != mapSerial
+                || !slots.isSettled(slot)
+                || (state.is(ServingState.FOLLOWER) && slots.isMaster());
     }
 
     /// Routes a command again with its slot locked. If the slot's keys are moving, the route depends on which keys are
