@@ -61,8 +61,10 @@ final class HostResolver extends NameResolver {
     /// @param lookups called with the host for each lookup
     /// @throws IllegalArgumentException if the port is out of range
     static NettyChannelBuilder channelTo(String host, int port, Function<String, HostLookups> lookups) {
+        // Peers name ports, too. Port 0 refuses each connection, which every caller expects.
+        var address = InetSocketAddress.createUnresolved(host, port < 0 || port > 0xffff ? 0 : port);
         return NettyChannelBuilder.forTarget(SCHEME + ":///peer", InsecureChannelCredentials.create())
-                .setNameResolverArg(TARGET, new Target(InetSocketAddress.createUnresolved(host, port), lookups));
+                .setNameResolverArg(TARGET, new Target(address, lookups));
     }
 
     @Override

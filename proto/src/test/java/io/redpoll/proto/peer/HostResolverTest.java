@@ -49,6 +49,17 @@ class HostResolverTest {
         assertEquals(List.of("not_yet.invalid", "not_yet.invalid"), names);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 65_536})
+    void invalidPortIsJustUnreachable(int port) {
+        var channel = PeerChannels.anonymous().to("127.0.0.1", port).build();
+        try {
+            Await.until("it has failed", () -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
     private ManagedChannel connect(String host) {
         var channel =
                 PeerChannels.anonymous().resolvingWith(_ -> lookups).to(host, 1).build();
