@@ -116,13 +116,20 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @param founders the first members of the group, this one included; the same on every sentinel
     /// @param existing the members of a group that this sentinel must enter; empty if it is a founder or has data
+    /// @throws IOException also if there are too many members, or this process has met too many
     public synchronized void start(List<Member> founders, List<Peer> existing) throws IOException {
         var first = existing.isEmpty() ? Member.founders(founders) : existing;
-        var id = self.founder().id();
         if (directory.hasData()) {
+            RaftIds.PROCESS.admitAll(first);
             open(directory.peerId(), first, /* isKnown= */ true);
         } else {
-            create(existing.isEmpty() ? id : unique(id), first);
+            var id = existing.isEmpty()
+                    ? self.founder().id()
+                    : unique(self.founder().id());
+            RaftMessages.checkMemberCount(first.size());
+            RaftIds.PROCESS.admitAll(first);
+            RaftIds.PROCESS.admit(id);
+            create(id, first);
         }
         existing.forEach(this::moved);
     }

@@ -94,8 +94,8 @@ final class GroupClient implements AutoCloseable {
 
     /// Replaces the members, if the group still has the existing ones.
     void changeMembers(List<Peer> existing, List<Peer> next) throws IOException {
-        admit(existing);
-        admit(next);
+        RaftIds.PROCESS.admitAll(existing);
+        RaftIds.PROCESS.admitAll(next);
         long call = CallId.getAndIncrement();
         var arguments = SetConfigurationRequest.Arguments.newBuilder()
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
@@ -131,16 +131,10 @@ final class GroupClient implements AutoCloseable {
     /// @param mapBytesMax see [RaftTransport#send]
     private RaftClientReply send(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> request)
             throws IOException {
-        admit(members);
+        RaftIds.PROCESS.admitAll(members);
         transport.addRaftPeers(members.stream().map(Peer::toRaft).toList());
         try (var attempts = new Attempts(members, mapBytesMax, request)) {
             return attempts.run();
-        }
-    }
-
-    private static void admit(List<Peer> members) throws IOException {
-        for (var member : members) {
-            RaftIds.PROCESS.admit(member.id());
         }
     }
 

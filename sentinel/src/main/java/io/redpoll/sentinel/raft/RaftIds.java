@@ -4,6 +4,7 @@ import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 
 /// Limits the Raft ids that other processes can introduce. Ratis keeps each id that it has ever seen until the
@@ -41,6 +42,12 @@ final class RaftIds {
             throw new IOException("the heap is too full to meet another sentinel");
         }
         add(id);
+    }
+
+    void admitAll(List<Peer> members) throws IOException {
+        for (var member : members) {
+            admit(member.id());
+        }
     }
 
     private static long bytesOf(String id) {

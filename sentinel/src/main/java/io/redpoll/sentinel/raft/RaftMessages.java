@@ -127,12 +127,16 @@ final class RaftMessages {
         var ids = new HashSet<ByteString>();
         former.forEach(member -> ids.add(member.getId()));
         next.forEach(member -> ids.add(member.getId()));
-        int membersMax = StateLimits.PROCESS.membersMax();
-        if (ids.size() > membersMax) {
-            throw new IOException("the heap of the sentinels is too small for more than " + membersMax + " members");
-        }
+        checkMemberCount(ids.size());
         checkMembers(former);
         checkMembers(next);
+    }
+
+    static void checkMemberCount(int count) throws IOException {
+        int membersMax = StateLimits.PROCESS.membersMax();
+        if (count > membersMax) {
+            throw new IOException("the heap of the sentinels is too small for more than " + membersMax + " members");
+        }
     }
 
     private static void checkMembers(List<RaftPeerProto> members) throws IOException {

@@ -53,6 +53,22 @@ class ControlGroupTest {
     @TempDir
     Path directory;
 
+    /// Ratis would keep their ids until the process ends.
+    @Test
+    void groupWithTooManyFoundersIsRefused() throws Exception {
+        var founders = IntStream.range(0, 385)
+                .mapToObj(i -> i == 0 ? SELF : new Member("127.0.0.1", i))
+                .toList();
+        try (var port = new PeerPort(SELF);
+                var group =
+                        new ControlGroup(directory, SELF, port.server(), _ -> fail(), ControlGroup.Timing.DEFAULT)) {
+            var refusal = assertThrows(IOException.class, () -> group.start(founders, List.of()));
+
+            assertTrue(String.valueOf(refusal.getMessage()).endsWith(" members"), refusal::toString);
+            assertFalse(group.directory().hasData());
+        }
+    }
+
     @Test
     void membersWithIpv6AddressesElectALeader() throws Exception {
         assumeTrue(NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null, "there is no IPv6");
