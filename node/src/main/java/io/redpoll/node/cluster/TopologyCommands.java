@@ -154,7 +154,9 @@ public final class TopologyCommands implements Family {
         changeSlots(call, HashSlot.COUNT, () -> {
             var failure = formerSlots.deleteAllHere("DB must be empty to perform CLUSTER FLUSHSLOTS.");
             var shard = state.slots().shardOfNode(state.slots().self());
-            return failure == null ? joining.assign(shard == null ? List.of() : shard.getSlotsList(), true) : failure;
+            // A copy, so that the wait keeps no part of the map.
+            var slots = shard == null ? List.<SlotRange>of() : SlotRanges.ranges(SlotRanges.of(shard.getSlotsList()));
+            return failure == null ? joining.assign(slots, true) : failure;
         });
     }
 
