@@ -1,6 +1,8 @@
 package io.redpoll.node.replication;
 
 import com.google.common.util.concurrent.Futures;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.NodeAnnouncement;
@@ -57,6 +59,9 @@ final class Failover {
     private final PeerChannels peers;
     private volatile State state = State.NO_FAILOVER;
     private volatile boolean aborted;
+
+    @GuardedBy("this")
+    private Context.CancellableContext lastRedirection = Context.ROOT.withCancellation();
 
     Failover(ShardMember member, PeerChannels peers) {
         this.member = member;
@@ -253,11 +258,21 @@ final class Failover {
                 ? NodeAnnouncement.addressTowards(new HostAndPort(replica.host(), replica.port()))
                 : status.getHost();
         var self = Leader.at(host, status.getPeerPort()).withoutReplacing();
-        Thread.ofVirtual().name("follow again").start(() -> {
-            while (member.role().isLeading(epoch) && !redirect(replica, self, shard, epoch)) {
+        var redirection = replaceRedirection();
+        Thread.ofVirtual().name("follow again").start(redirection.wrap(() -> {
+            while (!redirection.isCancelled()
+                    && member.role().isLeading(epoch)
+                    && !redirect(replica, self, shard, epoch)) {
                 member.data().time().parkNs(this, RETRY_NS);
             }
-        });
+        }));
+    }
+
+    /// Cancels the retries after the former failover, so that their threads cannot pile up.
+    private synchronized Context replaceRedirection() {
+        lastRedirection.cancel(null);
+        lastRedirection = Context.ROOT.withCancellation();
+        return lastRedirection;
     }
 
     private void redirectIfUp(GrpcReplica replica, Leader leader, String shard, long epoch) {
