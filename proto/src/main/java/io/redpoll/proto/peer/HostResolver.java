@@ -59,9 +59,8 @@ final class HostResolver extends NameResolver {
     /// A builder for a channel without gRPC's TLS that uses this resolver.
     ///
     /// @param lookups called with the host for each lookup
-    /// @throws IllegalArgumentException if the port is out of range
+    /// @param port may come from a peer; if it is out of range, each connection is refused
     static NettyChannelBuilder channelTo(String host, int port, Function<String, HostLookups> lookups) {
-        // Peers name ports, too. Port 0 refuses each connection, which every caller expects.
         var address = InetSocketAddress.createUnresolved(host, port < 0 || port > 0xffff ? 0 : port);
         return NettyChannelBuilder.forTarget(SCHEME + ":///peer", InsecureChannelCredentials.create())
                 .setNameResolverArg(TARGET, new Target(address, lookups));
