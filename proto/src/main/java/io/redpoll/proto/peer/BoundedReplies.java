@@ -13,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.rpc.StatusRequest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -138,7 +139,7 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
                 // A sentinel has room for one state of each node, which comes in a stream.
                 boolean isPrepaid = isState.getAsBoolean() && !method.getType().serverSendsOneMessage();
                 if ((isState.getAsBoolean() && chargedBytes > STATE_BYTES_MAX)
-                        || (!isPrepaid && HEAP.usedBytes() > HEAP.bytesMax())) {
+                        || (!isPrepaid && (HEAP.usedBytes() > HEAP.bytesMax() || MeasuredHeap.isExhaustedBy(bytes)))) {
                     release();
                     throw new IOException("its reply is too large for the heap");
                 }

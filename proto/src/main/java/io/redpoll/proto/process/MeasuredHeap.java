@@ -69,6 +69,11 @@ public final class MeasuredHeap {
         return usedBytes() <= bytesMax || SAMPLES.usesAtMost(bytesMax - FREED_BYTES_MIN);
     }
 
+    /// Whether this many more bytes would nearly fill the heap. Only memory that nobody is charged for leads to that.
+    public static boolean isExhaustedBy(long newBytes) {
+        return !SAMPLES.usesAtMost(EXHAUSTED_BYTES - newBytes);
+    }
+
     /// Repeats a refusal for a while, instead of causing another garbage collection.
     private static final class PausingCheck {
         private volatile long refusedAtNs = System.nanoTime() - PAUSE_NS;
