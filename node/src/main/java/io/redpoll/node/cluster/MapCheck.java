@@ -1,5 +1,6 @@
 package io.redpoll.node.cluster;
 
+import com.google.protobuf.Message;
 import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.cluster.SlotRanges;
@@ -15,6 +16,12 @@ import java.util.List;
 final class MapCheck {
     /// The heap of a connection to another node.
     private static final int NODE_BYTES = 16 << 10;
+
+    /// The heap of an entry without its slots. A waiting call may keep an entry of an old map, without a charge.
+    private static final int ENTRY_BYTES_MAX = 8 << 10;
+
+    /// How much a shard's entry may grow for each node of the cluster, which may be its replica.
+    private static final int REPLICA_BYTES_MAX = 1 << 10;
 
     static final int SENTINELS_MAX = 128;
 
@@ -33,7 +40,7 @@ final class MapCheck {
         var ids = new HashSet<String>();
         for (var node : map.getNodesList()) {
             require(Ids.isValid(node.getId()) && ids.add(node.getId()), "the ID of a node is invalid");
-            require(ParsedSize.of(node) <= NODE_BYTES / 2, "the entry of a node is too large");
+            checkSize(node, ENTRY_BYTES_MAX);
         }
         for (var shard : map.getShardsList()) {
             require(Ids.isValid(shard.getId()) && Ids.isValid(shard.getMaster()), "a shard is invalid");
@@ -41,9 +48,19 @@ final class MapCheck {
             require(shard.getMaster().length() <= MASTER_ID_LENGTH_MAX, "the ID of a master is too long");
             checkSlots(shard.getSlotsList());
             checkSlots(shard.getMovedAwayList());
+            checkSize(
+                    shard.toBuilder().clearSlots().clearMovedAway().build(),
+                    2L * ENTRY_BYTES_MAX + (long) REPLICA_BYTES_MAX * map.getNodesCount());
         }
-        map.getTransfersList().forEach(transfer -> checkSlots(transfer.getSlotsList()));
-        map.getMovesList().forEach(move -> checkSlots(List.of(SlotRanges.range(move.getSlot(), move.getSlot()))));
+        for (var transfer : map.getTransfersList()) {
+            checkSlots(transfer.getSlotsList());
+            checkSize(transfer.toBuilder().clearSlots().build(), ENTRY_BYTES_MAX);
+        }
+        for (var move : map.getMovesList()) {
+            checkSlots(List.of(SlotRanges.range(move.getSlot(), move.getSlot())));
+            checkSize(move, ENTRY_BYTES_MAX);
+        }
+        map.getSentinelsList().forEach(sentinel -> checkSize(sentinel, ENTRY_BYTES_MAX));
         return bytes;
     }
 
@@ -61,6 +78,10 @@ final class MapCheck {
                 && map.getMovesCount() <= HashSlot.COUNT;
     }
 
+    private static void checkSize(Message entry, long bytesMax) {
+        require(ParsedSize.of(entry) <= bytesMax, "an entry is too large");
+    }
+
     private static void checkSlots(List<SlotRange> ranges) {
         int count = 0;
         for (var range : ranges) {
@@ -69,7 +90,8 @@ final class MapCheck {
                     range.getFirst() >= 0
                             && range.getFirst() <= range.getLast()
                             && range.getLast() < HashSlot.COUNT
-                            && count <= HashSlot.COUNT,
+                            && count <= HashSlot.COUNT
+                            && range.getUnknownFields().getSerializedSize() == 0,
                     "a range of slots is invalid");
         }
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.UnknownFieldSet;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestPeer;
@@ -32,6 +33,7 @@ import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotMove;
+import io.redpoll.proto.rpc.SlotTransfer;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
@@ -208,13 +210,21 @@ class ControlLinkTest {
 
     @Test
     void largeEntriesOfAMapAreRefused() {
-        var node = ClusterMap.newBuilder().addNodes(NodeEntry.newBuilder().setHostname("x".repeat(10_000)));
-        var shard = ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().setMaster("x".repeat(500)));
-        var name = ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().setName("x".repeat(10_000)));
+        var text = "x".repeat(10_000);
+        var unknown = UnknownFieldSet.newBuilder()
+                .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build());
+        var range = SlotRanges.range(0, 0).toBuilder().setUnknownFields(unknown.build());
+        var maps = List.of(
+                ClusterMap.newBuilder().addNodes(NodeEntry.newBuilder().setHostname(text)),
+                ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().setMaster("x".repeat(500))),
+                ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().setName(text)),
+                ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().setReportedId(text)),
+                ClusterMap.newBuilder().addShards(ShardEntry.newBuilder().addSlots(range)),
+                ClusterMap.newBuilder().addSentinels(SentinelEntry.newBuilder().setHost(text)),
+                ClusterMap.newBuilder().addMoves(SlotMove.newBuilder().setTarget(text)),
+                ClusterMap.newBuilder().addTransfers(SlotTransfer.newBuilder().setTarget(text)));
 
-        assertThrows(IllegalArgumentException.class, () -> MapCheck.check(node.build()));
-        assertThrows(IllegalArgumentException.class, () -> MapCheck.check(shard.build()));
-        assertThrows(IllegalArgumentException.class, () -> MapCheck.check(name.build()));
+        maps.forEach(map -> assertThrows(IllegalArgumentException.class, () -> MapCheck.check(map.build())));
     }
 
     @Test
