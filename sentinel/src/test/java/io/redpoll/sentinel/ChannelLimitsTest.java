@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.GroupPeer;
 import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.proto.rpc.Monitor;
 import io.redpoll.proto.rpc.OpinionsReply;
@@ -107,6 +108,17 @@ class ChannelLimitsTest {
         assertEquals(1, GroupView.ofReply(reply.build(), own).reply().getMonitoredCount());
         var large = reply.setSentinelId("x".repeat(100_000)).build();
         assertThrows(StatusRuntimeException.class, () -> GroupView.ofReply(large, own));
+    }
+
+    @Test
+    void groupWithARepeatedIdIsRefused() {
+        var peer = GroupPeer.newBuilder().setId("a_1").setHost("a").setPort(1);
+        var reply = GroupReply.newBuilder().addPeers(peer);
+        GroupView.ofReply(reply.build(), state());
+
+        reply.addPeers(peer.setPort(2));
+
+        assertThrows(StatusRuntimeException.class, () -> GroupView.ofReply(reply.build(), state()));
     }
 
     private ControlState state() {

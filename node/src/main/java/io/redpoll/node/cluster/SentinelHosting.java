@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -45,6 +46,10 @@ public final class SentinelHosting implements AutoCloseable {
     private static final long CANDIDATE_ABSENCE_NS = TimeUnit.SECONDS.toNanos(20);
 
     private static final int ANSWER_MS_MAX = 1_000;
+
+    /// A forged map can list hundreds of silent addresses, and the caller may hold this object's monitor.
+    private static final int ASKED_ADDRESSES_MAX = 20;
+
     private static final long CHECK_MS = 1_000;
     private static final long RETRY_MS = 10_000;
     private static final int THREADS_MAX = 4;
@@ -196,7 +201,7 @@ public final class SentinelHosting implements AutoCloseable {
     /// The newest of the given map and the maps of the other sentinels. This node may have been down for a long time.
     private ClusterMap newest(ClusterMap kept) {
         var newest = kept;
-        for (var other : others(kept)) {
+        for (var other : others(kept).stream().limit(ASKED_ADDRESSES_MAX).toList()) {
             var channel = peers.to(other.host(), other.port()).build();
             try {
                 var theirs = ControlGrpc.newBlockingStub(channel)
@@ -290,7 +295,7 @@ public final class SentinelHosting implements AutoCloseable {
                 .findFirst()
                 .orElseThrow(() -> new IOException("no sentinel is known: set cluster-sentinels"));
         var address = ownAddress();
-        sentinel = provider.start(new EmbeddedSentinel.Site(
+        var site = new EmbeddedSentinel.Site(
                 control.self().getId(),
                 directory,
                 address,
@@ -300,7 +305,12 @@ public final class SentinelHosting implements AutoCloseable {
                 leaving,
                 server,
                 peers,
-                tls));
+                tls);
+        try {
+            sentinel = provider.start(site);
+        } catch (RuntimeException e) { // so that callers try again, whatever the other sentinels have replied
+            throw new IOException(ErrorText.of(e), e);
+        }
         control.use(address);
     }
 

@@ -2,6 +2,7 @@ package io.redpoll.sentinel.discovery;
 
 import io.grpc.Status;
 import io.redpoll.proto.peer.ParsedSize;
+import io.redpoll.proto.rpc.GroupPeer;
 import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.Peer;
@@ -37,6 +38,7 @@ public record GroupView(GroupReply reply) {
     public static GroupView ofReply(GroupReply reply, ControlState own) {
         var kept = reply.toBuilder().clearMonitored();
         if (reply.getPeersCount() > StateLimits.SENTINELS_MAX
+                || hasRepeatedId(reply)
                 || ParsedSize.of(kept.build()) > PARSED_BYTES_MAX
                 || !reply.getPeersList().stream().map(Peer::of).allMatch(Peer::isValid)) {
             throw Status.INTERNAL
@@ -45,6 +47,10 @@ public record GroupView(GroupReply reply) {
         }
         own.firstMonitoredOf(reply.getMonitoredList()).ifPresent(kept::addMonitored);
         return new GroupView(kept.build());
+    }
+
+    private static boolean hasRepeatedId(GroupReply reply) {
+        return reply.getPeersList().stream().map(GroupPeer::getId).distinct().count() < reply.getPeersCount();
     }
 
     String sentinelId() {
