@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.proto.rpc.FollowRequest;
 import io.redpoll.proto.rpc.NodeEntry;
@@ -29,10 +30,13 @@ public final class ReplicaReconfiguration {
     private static final int FOLLOW_MS_MAX = 1_000;
     private static final long REPEAT_NS = TimeUnit.SECONDS.toNanos(1);
 
+    /// The last call that has told a replica to follow. It may have ended.
+    private record FollowCall(long beganNs, Context.CancellableContext context) {}
+
     private final RpcChannels channels;
     private final Events events;
     private final MonotonicClock clock;
-    private final Map<String, Long> toldAtNs = new ConcurrentHashMap<>();
+    private final Map<String, FollowCall> lastCalls = new ConcurrentHashMap<>();
 
     ReplicaReconfiguration(RpcChannels channels, Events events, MonotonicClock clock) {
         this.channels = channels;
@@ -68,8 +72,8 @@ public final class ReplicaReconfiguration {
     }
 
     private boolean wasJustTold(NodeEntry replica, Observation observation) {
-        var atNs = toldAtNs.get(replica.getId());
-        return atNs != null && observation.askedAtNs() - atNs < REPEAT_NS;
+        var call = lastCalls.get(replica.getId());
+        return call != null && observation.askedAtNs() - call.beganNs() < REPEAT_NS;
     }
 
     /// Tells the given nodes to follow the master. Called after an election, when the last heartbeat results are out of
@@ -89,10 +93,14 @@ public final class ReplicaReconfiguration {
     }
 
     private void tell(Shard shard, NodeEntry replica) {
-        toldAtNs.keySet().retainAll(shard.nodeIds());
-        toldAtNs.put(replica.getId(), clock.nowNs());
+        lastCalls.keySet().retainAll(shard.nodeIds());
+        var context = Context.ROOT.withCancellation();
+        var former = lastCalls.put(replica.getId(), new FollowCall(clock.nowNs(), context));
+        if (former != null) {
+            former.context().cancel(null); // otherwise quick failovers would pile up threads for a silent replica
+        }
         events.tell("+slave-reconf-sent", shard, replica);
-        Thread.ofVirtual().name("follow " + replica.getId()).start(() -> follow(shard, replica));
+        Thread.ofVirtual().name("follow " + replica.getId()).start(context.wrap(() -> follow(shard, replica)));
     }
 
     /// Builds the request that tells a replica to follow the shard's master.
