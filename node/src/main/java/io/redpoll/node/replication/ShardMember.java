@@ -379,18 +379,10 @@ public final class ShardMember implements AutoCloseable {
     }
 
     synchronized PauseReply pause(PauseRequest request) {
-        if (Integer.toUnsignedLong(request.getMilliseconds()) > PAUSE_MS_MAX) {
+        var refusal = refusePause(request);
+        if (refusal != null) {
             return PauseReply.newBuilder()
-                    .setReason("a pause may last at most " + PAUSE_MS_MAX + " ms")
-                    .setPosition(data.position())
-                    .build();
-        }
-        if (!role.isLeading(request.getEpoch())) {
-            return PauseReply.newBuilder()
-                    .setReason(
-                            role.isLeading()
-                                    ? "this node leads in epoch " + role.ledEpoch()
-                                    : "this node does not lead")
+                    .setReason(refusal)
                     .setPosition(data.position())
                     .build();
         }
@@ -402,6 +394,17 @@ public final class ShardMember implements AutoCloseable {
                 .setReason(isPaused ? "" : "a slow command has not ended")
                 .setPosition(data.position())
                 .build();
+    }
+
+    private @Nullable String refusePause(PauseRequest request) {
+        if (Integer.toUnsignedLong(request.getMilliseconds()) > PAUSE_MS_MAX) {
+            return "a pause may last at most " + PAUSE_MS_MAX + " ms";
+        }
+        if (!role.isLeading(request.getEpoch())) {
+            return role.isLeading() ? "this node leads in epoch " + role.ledEpoch() : "this node does not lead";
+        }
+        // This pause would replace that of FAILOVER, and writes would continue while the replica takes over.
+        return failover.state() == Failover.State.NO_FAILOVER ? null : "a FAILOVER is in progress";
     }
 
     /// Why this node is not linked to its master; empty if it is, or if it has none.

@@ -13,6 +13,7 @@ import io.redpoll.node.server.LogWatch;
 import io.redpoll.proto.rpc.FollowReply;
 import io.redpoll.proto.rpc.FollowRequest;
 import io.redpoll.proto.rpc.LeadReply;
+import io.redpoll.proto.rpc.PauseRequest;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusReply;
@@ -136,6 +137,10 @@ class FailoverTest {
             a.call("SET key 1");
             assertEquals("OK", a.call("FAILOVER"));
             assertEquals("ERR FAILOVER already in progress.", a.call("FAILOVER"));
+            var shortPause = PauseRequest.newBuilder().setEpoch(a.member.role().ledEpoch());
+            assertEquals(
+                    "a FAILOVER is in progress",
+                    a.shard.pause(shortPause.build()).getReason());
             var write = CompletableFuture.supplyAsync(() -> {
                 try (var client = new TestClient(a.port)) {
                     return client.call("SET key 2");
