@@ -17,9 +17,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /// MIGRATE, which moves keys to another server.
 public final class MigrateCommands implements Family {
+    private static final Logger LOG = Logger.getLogger(MigrateCommands.class.getName());
     private static final int KEY_AT = 3;
     private static final int OPTIONS_AT = 6;
     private static final int PORT_MAX = 65_535;
@@ -74,7 +77,7 @@ public final class MigrateCommands implements Family {
         long beganIn = leadership.getAsLong();
         session.await(() -> {});
         MigrationThreads.POOL.execute(() -> {
-            var outcome = run(wanted, bytes);
+            var outcome = run(wanted);
             session.connection().execute(() -> {
                 heap.release(bytes);
                 session.writtenPosition(Math.max(session.writtenPosition(), outcome.writtenPosition()));
@@ -90,12 +93,12 @@ public final class MigrateCommands implements Family {
         });
     }
 
-    private KeyMigrator.Outcome run(KeyMigrator.MigrateOptions wanted, long bytes) {
+    private KeyMigrator.Outcome run(KeyMigrator.MigrateOptions wanted) {
         try {
             return migrations.run(wanted);
-        } catch (RuntimeException | Error bug) {
-            heap.release(bytes);
-            throw bug;
+        } catch (RuntimeException | AssertionError bug) {
+            LOG.log(Level.SEVERE, "MIGRATE failed", bug);
+            return new KeyMigrator.Outcome(CommandException.INTERNAL.getMessage(), false, 0);
         }
     }
 
