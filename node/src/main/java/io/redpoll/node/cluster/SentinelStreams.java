@@ -65,6 +65,10 @@ public final class SentinelStreams implements AutoCloseable {
     /// If the maps of the streams take more, a new stream replaces another one. Two maps always fit.
     private static final long MAPS_BYTES_MAX = 2 * HeapBudget.PEERS.bytesMax();
 
+    /// How much longer a stream may keep its event loop busy than idle. A change of a few bytes costs as much as the
+    /// whole map, so the changes in a socket's buffer could take hours. A new stream begins with the newest map.
+    private static final long BUSY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+
     /// The node that the streams belong to.
     public interface Owner {
         /// How the node announces itself.
@@ -363,6 +367,12 @@ public final class SentinelStreams implements AutoCloseable {
         /// The map to which the next change applies. Used only by the callbacks.
         private ClusterMap map;
 
+        /// See [#BUSY_NS_MAX]. Used only by the callbacks.
+        private long busyNs;
+
+        /// When the last update was done. Used only by the callbacks.
+        private long handledAtNs = clock.nowNs();
+
         /// The map that waits for the thread. A newer one replaces it.
         private final AtomicReference<@Nullable ClusterMap> pending = new AtomicReference<>();
 
@@ -421,6 +431,11 @@ public final class SentinelStreams implements AutoCloseable {
         @Override
         public void onNext(MapUpdate update) {
             boolean isFirst = !hasAnswered;
+            long beganNs = clock.nowNs();
+            busyNs = Math.max(0, busyNs - (beganNs - handledAtNs));
+            if (busyNs > BUSY_NS_MAX) {
+                throw new IllegalStateException("the sentinel sends changes faster than this node can apply them");
+            }
             if (update.hasMap()) {
                 map = update.getMap();
             } else if (update.hasChange()) {
@@ -429,12 +444,14 @@ public final class SentinelStreams implements AutoCloseable {
             if (isFirst) {
                 sentinelId = Ids.isValid(update.getSentinelId()) ? update.getSentinelId() : "";
             }
-            heardAtNs = clock.nowNs();
+            heardAtNs = beganNs;
             hasLeader = update.getHasLeader();
             hasAnswered = true;
             if (isFirst || update.hasMap() || update.hasChange()) {
                 enqueue(map, isFirst);
             }
+            handledAtNs = clock.nowNs();
+            busyNs += handledAtNs - beganNs;
         }
 
         private void enqueue(ClusterMap next, boolean isFirst) {

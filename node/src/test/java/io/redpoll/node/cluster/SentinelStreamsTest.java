@@ -4,15 +4,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.bus.FakeControl;
 import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.bytes.HashSlot;
 import io.redpoll.proto.cluster.MapChanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
+import io.redpoll.proto.rpc.SlotMove;
+import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +38,7 @@ class SentinelStreamsTest {
     private final List<HostAndPort> addresses = new ArrayList<>();
     private final List<FakeControl> sentinels = new ArrayList<>();
     private final List<Member> nodes = new ArrayList<>();
+    private MonotonicClock clock = nowNs::get;
     private ClusterMap map = ClusterMap.newBuilder().setVersion(1).build();
 
     @BeforeEach
@@ -58,8 +63,8 @@ class SentinelStreamsTest {
     }
 
     private final class Member implements SentinelStreams.Owner {
-        final SentinelStreams streams = new SentinelStreams(
-                this, to -> PeerChannels.anonymous().to(to.host(), to.port()), nowNs::get, executor);
+        final SentinelStreams streams =
+                new SentinelStreams(this, to -> PeerChannels.anonymous().to(to.host(), to.port()), clock, executor);
         final AtomicInteger received = new AtomicInteger();
         private final String id;
         private volatile ClusterMap newest = map;
@@ -196,6 +201,24 @@ class SentinelStreamsTest {
         addresses.set(1, new HostAndPort("localhost", addresses.getFirst().port()));
         connect(ID, 3);
         assertEquals(List.of(2, 0, 1), calls());
+    }
+
+    @Test
+    void floodOfChangesToALargeMapEndsTheStream() {
+        clock = System::nanoTime;
+        addresses.subList(1, 3).clear();
+        var node = connect(ID, 1);
+        map = map.toBuilder()
+                .addAllMoves(Collections.nCopies(HashSlot.COUNT, SlotMove.getDefaultInstance()))
+                .build();
+        send(0, node);
+
+        var nothing = MapChanges.between(map, map).orElseThrow();
+        for (int i = 0; i < 20_000; i++) {
+            sentinels.get(0).send(nothing);
+        }
+
+        Await.until("the stream ends", () -> node.streams.failure().getCause() instanceof IllegalStateException);
     }
 
     @Test
