@@ -79,6 +79,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// How many MEET commands have a connection at a time. More could use up the reserved file descriptors.
     private static final int MEETINGS_MAX = 48;
 
+    /// A MEET dissolves no further cluster while it has more nodes left to meet.
+    private static final int REMAINING_NODES_MAX = 2 * ClusterDissolution.NODES_MAX;
+
     private final Semaphore meetings = new Semaphore(MEETINGS_MAX, true);
     private final Semaphore invitations = new Semaphore(INVITATIONS_MAX);
     private final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX, true);
@@ -204,6 +207,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// @return null on success, otherwise the reason of the failure
     private @Nullable String dissolveOne(ManagedChannel channel, Set<HostAndPort> remaining)
             throws InterruptedException {
+        if (remaining.size() > REMAINING_NODES_MAX) {
+            return "too many nodes are left from earlier merges";
+        }
         if (!dissolutions.tryAcquire()) {
             throw MembershipLock.tryAgain("this node is merging with another cluster");
         }
