@@ -3,7 +3,9 @@ package io.redpoll.sentinel.raft;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.apache.ratis.proto.RaftProtos.RaftClientReplyProto;
@@ -34,6 +36,14 @@ class RaftMessagesTest {
         reply.getStateMachineExceptionBuilder().setStacktrace(ByteString.copyFrom(array));
         assertFalse(RaftMessages.clientReply(reply.build().toByteString().asReadOnlyByteBuffer())
                 .isSuccess());
+    }
+
+    @Test
+    void founderWithTheLongestHostHasAValidId() {
+        var member = new Member("a".repeat(StateLimits.TEXT_LENGTH_MAX), StateLimits.PORT_MAX);
+
+        assertTrue(member.isValid());
+        assertTrue(member.founder().isValid());
     }
 
     @Test
