@@ -14,6 +14,7 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.Monitored;
 import io.redpoll.proto.rpc.NodeEntry;
+import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.SetSlot;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
@@ -128,13 +129,14 @@ public record StateLimits(long heapBytes) {
         var limits = entry.hasJoin() ? new StateLimits(heapBytes + heapBytes / 16) : this;
         return invalidField(entry)
                 .or(() -> limits.excess(
-                        state.snapshot(), state.apply(entry).state().snapshot(), entry));
+                        state.snapshot(), state.apply(entry).state().snapshot(), entry, SERIALIZED_BYTES_MAX));
     }
 
     /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger
-    /// heap.
+    /// heap, and entries that it does not check may have added some bytes since its check.
     public Optional<String> overload(ControlSnapshot before, ControlSnapshot after) {
-        return new StateLimits(heapBytes * 3 / 2).excess(before, after, ControlEntry.getDefaultInstance());
+        return new StateLimits(heapBytes * 3 / 2)
+                .excess(before, after, ControlEntry.getDefaultInstance(), SERIALIZED_BYTES_MAX / 8 * 9);
     }
 
     /// Describes a text, node or master that is too large, or a port that is out of range; empty if there is none.
@@ -142,8 +144,12 @@ public record StateLimits(long heapBytes) {
         if (message instanceof ChangeUsers || message instanceof ClusterUsers) {
             return Optional.empty(); // the rules of a user may be long
         }
-        if (message instanceof NodeEntry && ParsedSize.of(message) > NODE_ENTRY_BYTES_MAX) {
+        boolean isProcess = message instanceof NodeEntry || message instanceof SentinelEntry;
+        if (isProcess && ParsedSize.of(message) > NODE_ENTRY_BYTES_MAX) {
             return Optional.of("the entry of a node is too large");
+        }
+        if (message instanceof SlotRange && message.getUnknownFields().getSerializedSize() > 0) {
+            return Optional.of("a range of slots is invalid"); // nodes would refuse the map
         }
         if (message instanceof Monitored master
                 && ParsedSize.of(master.getShard()) > NODE_ENTRY_BYTES_MAX * (1L + master.getNodesCount())) {
@@ -181,7 +187,8 @@ public record StateLimits(long heapBytes) {
         return value instanceof Message inner ? invalidField(inner) : Optional.empty();
     }
 
-    private Optional<String> excess(ControlSnapshot before, ControlSnapshot after, ControlEntry entry) {
+    private Optional<String> excess(
+            ControlSnapshot before, ControlSnapshot after, ControlEntry entry, int serializedBytesMax) {
         var growth = new Growth(before, after);
         if (growth.exceeds(SENTINELS_MAX, state -> state.getMap().getSentinelsCount())) {
             return Optional.of("a group has at most " + SENTINELS_MAX + " sentinels");
@@ -193,8 +200,8 @@ public record StateLimits(long heapBytes) {
         if (growth.exceeds(0, Contradictions::count)) {
             return Optional.of("the state would contradict itself");
         }
-        if (growth.exceeds(SERIALIZED_BYTES_MAX, ControlSnapshot::getSerializedSize)) {
-            return Optional.of("the state of the sentinels would exceed " + SERIALIZED_BYTES_MAX + " bytes");
+        if (growth.exceeds(serializedBytesMax, withAnyMarks(ControlSnapshot::getSerializedSize))) {
+            return Optional.of("the state of the sentinels would exceed " + serializedBytesMax + " bytes");
         }
         boolean isCommand = entry.hasMonitor() && !entry.getMonitor().getFromFile();
         if (isCommand && growth.exceeds(mastersMax(), ControlSnapshot::getMonitoredCount)) {
@@ -207,9 +214,27 @@ public record StateLimits(long heapBytes) {
         if (growth.exceeds(nodesMax(), StateLimits::nodes)) {
             return heapTooSmall("more nodes");
         }
-        boolean isTooLarge = growth.exceeds(heapBytes / 6, StateLimits::bytesOf)
-                || growth.exceeds(heapBytes / 5, StateLimits::mapBytesOnNodes);
+        boolean isTooLarge = growth.exceeds(heapBytes / 6, withAnyMarks(StateLimits::bytesOf))
+                || growth.exceeds(heapBytes / 5, withAnyMarks(StateLimits::mapBytesOnNodes));
         return isTooLarge ? heapTooSmall("more data") : Optional.empty();
+    }
+
+    /// Leaves room for the marks of [VoterChange] on all replicas, because entries that add them are never refused.
+    private static ToLongFunction<ControlSnapshot> withAnyMarks(ToLongFunction<ControlSnapshot> size) {
+        return state -> Math.max(size.applyAsLong(state), size.applyAsLong(withAllMarks(state)));
+    }
+
+    private static ControlSnapshot withAllMarks(ControlSnapshot state) {
+        var marked = state.toBuilder();
+        marked.getMapBuilder().getShardsBuilderList().forEach(StateLimits::markAll);
+        marked.getMonitoredBuilderList().forEach(master -> markAll(master.getShardBuilder()));
+        return marked.build();
+    }
+
+    private static void markAll(ShardEntry.Builder shard) {
+        shard.clearJoining().clearLeaving();
+        shard.getReplicasList()
+                .forEach(id -> shard.addLeavingBuilder().setNodeId(id).setNextShardId(shard.getId()));
     }
 
     private static long ownedSlots(ClusterMap map) {

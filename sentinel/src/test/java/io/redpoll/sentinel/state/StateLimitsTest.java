@@ -24,6 +24,7 @@ import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.ShardEntry;
+import io.redpoll.proto.rpc.StrictReplicas;
 import io.redpoll.proto.rpc.TransferSlots;
 import java.util.List;
 import java.util.Optional;
@@ -43,6 +44,36 @@ class StateLimitsTest {
                 5,
                 fill(i -> ControlEntry.newBuilder()
                         .setLearn(Learn.newBuilder().setShard("m0").setNode(node(i)))));
+    }
+
+    @Test
+    void fullStateStillFitsAMessageInStrictMode() {
+        var limits = new StateLimits(1 << 30);
+        var master = Learn.newBuilder().setShard("m0").setNode(node(0)).setReplacesSeed(true);
+        state = state.apply(monitor(0).build()).state();
+        var full = state;
+        for (int i = 1; ; i++) {
+            master.addReplicas(node(i).setId(i + "€".repeat(500)));
+            if (i % 50 == 0) {
+                var entry = ControlEntry.newBuilder().setLearn(master).build();
+                if (limits.refusal(state, entry).isPresent()) {
+                    break;
+                }
+                full = state.apply(entry).state();
+            }
+        }
+        var strict = StrictReplicas.newBuilder()
+                .setShard("m0")
+                .setVotersVersion(full.shard("m0").orElseThrow().entry().getVotersVersion())
+                .setReplicas(1)
+                .addHolders(node(0).getId());
+
+        var marked = full.apply(ControlEntry.newBuilder().setStrict(strict).build())
+                .state()
+                .snapshot();
+
+        assertTrue(marked.getMonitored(0).getShard().getJoiningCount() > 0);
+        assertTrue(marked.getSerializedSize() <= limits.stateBytesMax());
     }
 
     @Test
