@@ -54,6 +54,10 @@ final class FollowerAdmission {
     /// How often a request that waits for the log checks whether the member still runs.
     private static final long CHECK_MS = 200;
 
+    /// Replaces the id of each request with a snapshot. Ratis names a directory after it, and the JDK keeps each such
+    /// name until the process ends.
+    private static final String SNAPSHOT_REQUEST_ID = "received";
+
     private final RaftServer server;
     private final Supplier<ControlState> state;
     private final EntryRate memberLists;
@@ -278,16 +282,20 @@ final class FollowerAdmission {
         return reply;
     }
 
-    /// After a failure, Ratis leaves its temporary files, and may leave the state machine paused for good.
+    /// After a failure or a crash, Ratis leaves its temporary files. A failure may leave the state machine paused.
     private InstallSnapshotReplyProto installOrCleanUp(InstallSnapshotRequestProto request) throws IOException {
+        var temporary = division().getRaftStorage().getStorageDir().getTmpDir();
+        FileUtils.deleteFully(temporary);
+        var renamed = request.toBuilder();
+        renamed.getSnapshotChunkBuilder().setRequestId(SNAPSHOT_REQUEST_ID);
         try {
-            return server.installSnapshot(request);
+            return server.installSnapshot(renamed.build());
         } catch (IOException failure) {
             var machine = division().getStateMachine();
             if (machine.getLifeCycleState() == LifeCycle.State.PAUSED) {
                 machine.event().notifyLogFailed(failure, null);
             }
-            FileUtils.deleteFully(division().getRaftStorage().getStorageDir().getTmpDir());
+            FileUtils.deleteFully(temporary);
             throw failure;
         }
     }
