@@ -31,6 +31,9 @@ final class ShardSupervisor {
     /// After a failure of a whole shard, how long it waits for the nodes that may have the last writes.
     private static final long RETURN_NS_MAX = TimeUnit.SECONDS.toNanos(30);
 
+    /// How long the election of a hand-over may take, because few callers can wait and a lease can last weeks.
+    private static final long HAND_OVER_NS_MAX = TimeUnit.MINUTES.toNanos(1);
+
     private final String name;
     private final ControlGroup group;
     private final Health health;
@@ -396,9 +399,13 @@ final class ShardSupervisor {
     }
 
     private boolean elect(Shard shard, Ballot.Candidacy candidacy) throws IOException {
+        return elect(shard, candidacy, Long.MAX_VALUE);
+    }
+
+    private boolean elect(Shard shard, Ballot.Candidacy candidacy, long nsMax) throws IOException {
         Election.Result result;
         try {
-            result = elections.run(shard, candidacy);
+            result = elections.run(shard, candidacy, nsMax);
         } finally {
             actedAtNs = clock.nowNs();
         }
@@ -450,7 +457,7 @@ final class ShardSupervisor {
             if (handOver.isDone(shard.get())) {
                 return "";
             }
-            return handOver.prepare(shard.get()) && elect(shard.get(), handOver.candidacy())
+            return handOver.prepare(shard.get()) && elect(shard.get(), handOver.candidacy(), HAND_OVER_NS_MAX)
                     ? ""
                     : handOver.reason(lastWarning);
         } finally {
