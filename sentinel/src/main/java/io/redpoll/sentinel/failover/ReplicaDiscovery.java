@@ -105,7 +105,7 @@ final class ReplicaDiscovery {
         }
         for (var node : shard.nodes()) {
             if (health.isReplaced(node) && authority.apply(shard) != Authority.NONE && !isSlow.getAsBoolean()) {
-                meetReplacement(shard, node);
+                meetReplacement(shard, node, isSlow);
             }
         }
         return isSlow.getAsBoolean();
@@ -331,7 +331,7 @@ final class ReplicaDiscovery {
 
     /// Handles the node that answers at the address of an old one. Its configuration may have made it a second master.
     /// It follows the shard's master, or takes part in the election if no node with the shard's data is left.
-    private void meetReplacement(Shard shard, NodeEntry old) throws IOException {
+    private void meetReplacement(Shard shard, NodeEntry old, BooleanSupplier isSlow) throws IOException {
         var status = status(shard, old).orElse(null);
         if (status == null || status.getClusterEnabled()) {
             return;
@@ -343,7 +343,8 @@ final class ReplicaDiscovery {
                 learn(shard, node); // removes the old one
             }
         } else if (isOldMaster) {
-            if (shard.strictReplicas() == 0 && shard.replicas().stream().allMatch(each -> hasNoData(shard, each))) {
+            if (shard.strictReplicas() == 0
+                    && shard.replicas().stream().allMatch(each -> !isSlow.getAsBoolean() && hasNoData(shard, each))) {
                 learn(shard, node);
             }
         } else if (!ReplicaReconfiguration.follows(status, shard) && hasMaster(shard)) {
