@@ -74,7 +74,9 @@ public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Dire
                         .setEpoch(reply.getEpoch())
                         .setReplicas(reply.getStrictReplicas())
                         .setVotersVersion(entry.getVotersVersion())
-                        .addAllHolders(reply.getHoldersList())
+                        .addAllHolders(nodeIds().stream()
+                                .filter(reply.getHoldersList()::contains)
+                                .toList())
                         .setNextVersion(reply.getNeedsNewVersion() ? reply.getVotersVersion() + 1 : 0));
     }
 
