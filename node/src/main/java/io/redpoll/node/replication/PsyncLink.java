@@ -233,8 +233,12 @@ final class PsyncLink implements MasterLink {
             introduce(open, config);
             open.timeoutMs(timeoutMs);
             synchronize(open);
-            Thread.ofVirtual().name("master-ack").start(() -> acknowledge(open));
-            receive(open);
+            var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> acknowledge(open));
+            try {
+                receive(open);
+            } finally {
+                acknowledging.interrupt(); // it would keep the connection's buffers for another second
+            }
         }
     }
 
@@ -454,7 +458,7 @@ final class PsyncLink implements MasterLink {
 
     private void acknowledge(MasterConnection open) {
         try {
-            while (connection == open) {
+            while (!Thread.currentThread().isInterrupted()) {
                 sendAcknowledgement(open);
                 data.time().parkNs(this, ACKNOWLEDGE_NS);
             }
