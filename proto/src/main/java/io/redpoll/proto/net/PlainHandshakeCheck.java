@@ -40,7 +40,11 @@ final class PlainHandshakeCheck {
         hellos.check(next);
     }
 
-    private void addToHeader(byte next) {
+    private void addToHeader(byte next) throws SSLHandshakeException {
+        // TLS libraries accept a ClientHello in that format, after which no check would find the start of a record.
+        if (header.position() == 0 && next < 0) {
+            throw new SSLHandshakeException("the handshake has a record of SSL 2");
+        }
         if (!header.put(next).hasRemaining()) {
             missingBytes = header.clear().getChar(LENGTH_OFFSET);
         }

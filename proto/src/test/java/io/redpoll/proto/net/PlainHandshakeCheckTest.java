@@ -34,6 +34,13 @@ class PlainHandshakeCheckTest {
     }
 
     @Test
+    void helloInTheFormatOfSsl2IsRefused() {
+        var hello = ByteBuffer.wrap(HexFormat.of().parseHex("802e010303"));
+
+        assertThrows(SSLHandshakeException.class, () -> new PlainHandshakeCheck().check(hello));
+    }
+
+    @Test
     void paddingAndKeysAndEncryptedRecordsPass() {
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("16", "00".repeat(500), 500)));
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("16", "3080".repeat(250), 500)));
