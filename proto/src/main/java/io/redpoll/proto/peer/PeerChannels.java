@@ -28,6 +28,7 @@ import io.redpoll.proto.net.KeyUpdateLimit;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MemoryCeiling;
 import io.redpoll.proto.rpc.NodeEntry;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -219,7 +220,9 @@ public final class PeerChannels {
                     boolean isDenied = status.getCode() == Status.Code.PERMISSION_DENIED;
                     super.onClose(
                             isDenied
-                                    ? status.withDescription(status.getDescription() + ". " + login().advice())
+                                    ? status.withDescription(
+                                            Objects.requireNonNullElse(status.getDescription(), "denied") + ". "
+                                                    + login().advice())
                                     : status,
                             trailers);
                 }
