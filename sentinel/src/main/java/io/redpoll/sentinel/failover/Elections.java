@@ -106,18 +106,14 @@ final class Elections implements Election.Coordinator {
 
     /// Runs an election to its end.
     ///
-    /// @throws IOException if the group did not answer, or if the election has taken longer than `nsMax`
-    Election.Result run(Shard shard, Ballot.Candidacy candidacy, long nsMax) throws IOException {
-        long beganNs = clock.nowNs();
+    /// @throws IOException if the group did not answer
+    Election.Result run(Shard shard, Ballot.Candidacy candidacy) throws IOException {
         var requests = new Requests();
         var election = new Election(this, requests, events, clock, shard, candidacy);
         for (election.tick(); election.result() == null; election.tick()) {
             var now = group.state().shard(shard.name()).orElse(null);
             if (now == null || isObsolete(shard, election.keptShards(), election.epoch(), now)) {
                 throw new IOException("the master was removed or has changed during the election");
-            }
-            if (clock.nowNs() - beganNs > nsMax) {
-                throw new IOException("the election has not ended in time; the sentinels will repeat it");
             }
             requests.deliverReply();
         }

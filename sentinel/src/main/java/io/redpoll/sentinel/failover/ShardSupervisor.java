@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.IdentifyShard;
@@ -17,9 +18,13 @@ import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +36,8 @@ final class ShardSupervisor {
     /// After a failure of a whole shard, how long it waits for the nodes that may have the last writes.
     private static final long RETURN_NS_MAX = TimeUnit.SECONDS.toNanos(30);
 
-    /// How long the election of a hand-over may take, because few callers can wait and a lease can last weeks.
-    private static final long HAND_OVER_NS_MAX = TimeUnit.MINUTES.toNanos(1);
+    /// How long a caller waits for the election of a hand-over. Few callers can wait, and a lease can last weeks.
+    private static final long HAND_OVER_SECONDS_MAX = 60;
 
     private final String name;
     private final ControlGroup group;
@@ -43,7 +48,10 @@ final class ShardSupervisor {
     private final FailoverCounts counts;
     private final Function<Shard, Authority> authority;
     private final MonotonicClock clock;
-    private final ReentrantLock busy = new ReentrantLock();
+
+    /// Not a lock, because a hand-over passes it to the thread of its election.
+    private final Semaphore busy = new Semaphore(1);
+
     private final AtomicBoolean isStarting = new AtomicBoolean();
 
     /// The time of our last action. Older results of heartbeats do not show its effect.
@@ -88,7 +96,7 @@ final class ShardSupervisor {
     ///
     /// @return whether the shard needs no attention
     boolean supervise(Shard shard) {
-        if (busy.isLocked()) {
+        if (busy.availablePermits() == 0) {
             return false;
         }
         var target = group.state().aliasTarget(shard);
@@ -183,7 +191,7 @@ final class ShardSupervisor {
 
     private void act() {
         isStarting.set(false);
-        if (!busy.tryLock()) {
+        if (!busy.tryAcquire()) {
             return;
         }
         try {
@@ -216,7 +224,7 @@ final class ShardSupervisor {
         } catch (IOException failed) {
             postpone(String.valueOf(failed.getMessage()));
         } finally {
-            busy.unlock();
+            busy.release();
         }
     }
 
@@ -399,13 +407,9 @@ final class ShardSupervisor {
     }
 
     private boolean elect(Shard shard, Ballot.Candidacy candidacy) throws IOException {
-        return elect(shard, candidacy, Long.MAX_VALUE);
-    }
-
-    private boolean elect(Shard shard, Ballot.Candidacy candidacy, long nsMax) throws IOException {
         Election.Result result;
         try {
-            result = elections.run(shard, candidacy, nsMax);
+            result = elections.run(shard, candidacy);
         } finally {
             actedAtNs = clock.nowNs();
         }
@@ -445,9 +449,10 @@ final class ShardSupervisor {
     ///
     /// @return the reason if it was not done; empty on success
     String handOver(HandOver handOver) throws IOException, InterruptedException {
-        if (!busy.tryLock(HandOver.TURN_MS_MAX, TimeUnit.MILLISECONDS)) {
+        if (!busy.tryAcquire(HandOver.TURN_MS_MAX, TimeUnit.MILLISECONDS)) {
             return "INPROG Failover already in progress";
         }
+        Future<Boolean> election = null;
         try {
             elections.requireMajority();
             var shard = group.state().shard(name);
@@ -457,11 +462,32 @@ final class ShardSupervisor {
             if (handOver.isDone(shard.get())) {
                 return "";
             }
-            return handOver.prepare(shard.get()) && elect(shard.get(), handOver.candidacy(), HAND_OVER_NS_MAX)
-                    ? ""
-                    : handOver.reason(lastWarning);
+            if (!handOver.prepare(shard.get())) {
+                return handOver.reason(lastWarning);
+            }
+            election = startElection(shard.get(), handOver.candidacy());
+            return election.get(HAND_OVER_SECONDS_MAX, TimeUnit.SECONDS) ? "" : handOver.reason(lastWarning);
+        } catch (TimeoutException running) {
+            return "the election has not ended yet, and continues";
+        } catch (ExecutionException failed) {
+            throw new IOException(ErrorText.of(failed.getCause()), failed);
         } finally {
-            busy.unlock();
+            if (election == null) {
+                busy.release();
+            }
         }
+    }
+
+    /// Runs an election on its own thread, which releases [#busy] afterwards.
+    private Future<Boolean> startElection(Shard shard, Ballot.Candidacy candidacy) {
+        var election = new FutureTask<>(() -> {
+            try {
+                return elect(shard, candidacy);
+            } finally {
+                busy.release();
+            }
+        });
+        Thread.ofVirtual().name("hand-over of " + name).start(election);
+        return election;
     }
 }
