@@ -22,7 +22,7 @@ import java.util.function.BooleanSupplier;
 
 /// Charges the replies of other processes before they are parsed. A reply that does not fit cancels its call.
 final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marshaller<InputStream> {
-    /// Charged even if requests have used up the share, so that they cannot interrupt replication.
+    /// Charged even if requests have used up the share, so that only a nearly full heap interrupts replication.
     private static final HeapAccount HEAP = HeapBudget.PEERS.open();
 
     /// Smaller amounts are not charged, so that heartbeats and votes always fit.
