@@ -87,8 +87,6 @@ final class PsyncLink implements MasterLink {
     /// The socket of the connection, even before it is open: closing it ends every wait for the master.
     private volatile Socket socket = new Socket();
 
-    private volatile @Nullable MasterConnection connection;
-
     // Used only by the link's thread.
     private final MasterStreamApplier client;
     private final ReassemblyBuffer buffer = new ReassemblyBuffer();
@@ -188,7 +186,6 @@ final class PsyncLink implements MasterLink {
 
     private void disconnected() {
         closeConnection();
-        connection = null;
         buffer.clear();
         client.begin(0); // frees an open transaction
         if (link == Follower.Link.CONNECTED) {
@@ -224,7 +221,6 @@ final class PsyncLink implements MasterLink {
         }
         try (var open =
                 new MasterConnection(plain, leader, config, shared.tls(), Math.min(CONNECT_MS_MAX, timeoutMs))) {
-            connection = open;
             var kind = open.ask("REPLCONF", SyncCommands.HAS_KEYS, "1");
             if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS)) {
                 shared.switchToGrpc(this, kind.startsWith("+"));
