@@ -470,7 +470,7 @@ final class ShardSupervisor {
         } catch (TimeoutException running) {
             return "the election has not ended yet, and continues";
         } catch (ExecutionException failed) {
-            throw new IOException(ErrorText.of(failed.getCause()), failed);
+            throw new IOException(ErrorText.of(failed), failed);
         } finally {
             if (election == null) {
                 busy.release();
