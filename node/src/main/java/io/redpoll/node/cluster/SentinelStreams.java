@@ -69,6 +69,9 @@ public final class SentinelStreams implements AutoCloseable {
     /// whole map, so the changes in a socket's buffer could take hours. A new stream begins with the newest map.
     private static final long BUSY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
+    /// An update counts for at most this long, because the process may have been paused meanwhile.
+    private static final long UPDATE_NS_MAX = BUSY_NS_MAX / 2;
+
     /// The node that the streams belong to.
     public interface Owner {
         /// How the node announces itself.
@@ -447,22 +450,23 @@ public final class SentinelStreams implements AutoCloseable {
             heardAtNs = beganNs;
             hasLeader = update.getHasLeader();
             hasAnswered = true;
-            if (isFirst || update.hasMap() || update.hasChange()) {
-                enqueue(map, isFirst);
+            boolean isNew = isFirst || update.hasMap() || update.hasChange();
+            if (isNew) {
+                checkMap();
             }
             handledAtNs = clock.nowNs();
-            busyNs += handledAtNs - beganNs;
+            busyNs += Math.min(UPDATE_NS_MAX, handledAtNs - beganNs);
+            if (isNew && pending.getAndSet(map) == null) {
+                onThread(() -> received(this, Objects.requireNonNull(pending.getAndSet(null)), isFirst));
+            }
         }
 
-        private void enqueue(ClusterMap next, boolean isFirst) {
-            mapBytes = MapCheck.check(next);
+        private void checkMap() {
+            mapBytes = MapCheck.check(map);
             if (mapsBytes() - mapBytes > MAPS_BYTES_MAX) {
                 mapBytes = 0;
                 map = ClusterMap.getDefaultInstance();
                 throw new IllegalStateException("the heap of this node has no room for another copy of the map");
-            }
-            if (pending.getAndSet(next) == null) {
-                onThread(() -> received(this, Objects.requireNonNull(pending.getAndSet(null)), isFirst));
             }
         }
 

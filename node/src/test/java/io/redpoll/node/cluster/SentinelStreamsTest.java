@@ -222,6 +222,26 @@ class SentinelStreamsTest {
     }
 
     @Test
+    void pauseOfTheProcessDuringAnUpdateDoesNotEndTheStream() {
+        var pauseNs = new AtomicLong();
+        var testThread = Thread.currentThread();
+        var checkingThread =
+                CompletableFuture.supplyAsync(Thread::currentThread, executor).join();
+        clock = () -> {
+            boolean isEventLoop = !List.of(testThread, checkingThread).contains(Thread.currentThread());
+            return nowNs.getAndAdd(isEventLoop ? pauseNs.getAndSet(0) : 0);
+        };
+        addresses.subList(1, 3).clear();
+        var node = connect(ID, 1);
+
+        pauseNs.set(10 * SentinelStreams.SILENCE_NS_MAX);
+        send(0, node);
+        send(0, node);
+
+        assertEquals(List.of(1, 0, 0), calls());
+    }
+
+    @Test
     void nodeAppliesChangesAndEndsAStreamAfterAGap() {
         var node = connect(ID, 2);
         var next = map.toBuilder().setVersion(2).removeNodes(1).build();
