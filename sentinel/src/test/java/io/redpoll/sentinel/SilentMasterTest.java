@@ -1,11 +1,13 @@
 package io.redpoll.sentinel;
 
 import static io.redpoll.testing.Need.TIME;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.proto.rpc.AddNode;
+import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.AssignSlots;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ForgetNode;
@@ -86,6 +88,32 @@ class SilentMasterTest {
             assertTrue(ledAtNs - lease.getFromNs() >= LEASE_NS);
         }
         assertTrue(master.leases.isEmpty(), "it was replaced before it asked");
+    }
+
+    @Test
+    @Needs(TIME)
+    void longerLeaseOfTheMasterAlsoCountsAfterAnInterruptedElection() {
+        int longerMs = 6 * TestSentinels.DOWN_AFTER_MS;
+        var appoint = Appoint.newBuilder()
+                .setShard("shard-1")
+                .setAfter(master.epoch())
+                .setEpoch(master.epoch() + 1)
+                .setMaster(replica.id())
+                .setCoordinator("one that has crashed");
+        var interruptedAtNs = new AtomicLong();
+        replica.beforePromise(() -> {
+            if (interruptedAtNs.compareAndSet(0, System.nanoTime())) {
+                master.terms = master.terms.toBuilder().setDurationMs(longerMs).build();
+                awaitSeen(master, status -> status.getLeaseMs() == longerMs);
+                var entry = ControlEntry.newBuilder().setAppoint(appoint);
+                assertDoesNotThrow(() -> sentinels.any().group().propose(entry));
+            }
+        });
+
+        master.suspend();
+
+        Await.until("failover", replica::leads);
+        assertTrue(System.nanoTime() - interruptedAtNs.get() >= TimeUnit.MILLISECONDS.toNanos(longerMs));
     }
 
     @Test

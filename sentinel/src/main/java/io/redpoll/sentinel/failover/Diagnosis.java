@@ -208,6 +208,11 @@ public enum Diagnosis {
         return status.getRole() == Role.LEADER ? dataEpoch(status) : -1;
     }
 
+    /// Whether the last observation of a shard's master shows that it has begun to lead.
+    static boolean hasLed(Shard shard, @Nullable Observation last) {
+        return last != null && leadsSince(last.status()) >= shard.epoch();
+    }
+
     /// The epoch of a node's last record; -1 if it is impossible.
     static long dataEpoch(StatusReply status) {
         long epoch = status.getPosition().getEpoch();

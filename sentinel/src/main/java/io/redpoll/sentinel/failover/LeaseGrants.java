@@ -12,7 +12,9 @@ import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -246,9 +248,15 @@ final class LeaseGrants implements Leases {
         return nowNs - Math.min(grantAgeNs, nowNs - renewedAtNs) + TimeUnit.MILLISECONDS.toNanos(longestMs(shard));
     }
 
-    /// A master that is cut off has not heard that the duration was shortened.
+    /// A master that is cut off has not heard that the duration was shortened. If the last election was interrupted,
+    /// that may be another node than the master in the map.
     private int longestMs(Shard shard) {
-        var last = health.lastObservation(shard.master());
-        return Math.max(durationMs(shard), last == null ? 0 : last.status().getLeaseMs());
+        boolean hasLed = Diagnosis.hasLed(shard, health.lastObservation(shard.master()));
+        var mayLead = hasLed ? List.of(shard.master()) : shard.nodes();
+        return mayLead.stream()
+                .map(health::lastObservation)
+                .filter(Objects::nonNull)
+                .mapToInt(last -> last.status().getLeaseMs())
+                .reduce(durationMs(shard), Math::max);
     }
 }

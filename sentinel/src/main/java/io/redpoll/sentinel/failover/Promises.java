@@ -127,8 +127,7 @@ final class Promises {
 
     /// The nodes that may be leading. If the last election was interrupted, that is not only the master in the map.
     private List<NodeEntry> mayLead() {
-        var last = coordinator.lastObservation(shard.master());
-        boolean hasLed = (last != null && Diagnosis.leadsSince(last.status()) >= shard.epoch())
+        boolean hasLed = Diagnosis.hasLed(shard, coordinator.lastObservation(shard.master()))
                 || replies.values().stream()
                         .anyMatch(reply -> reply.getPosition().getEpoch() >= shard.epoch());
         return hasLed ? List.of(shard.master()) : shard.nodes();
