@@ -26,10 +26,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Monitors one shard while this sentinel leads the group, and runs one election or hand-over at a time.
 final class ShardSupervisor {
+    private static final Logger LOG = Logger.getLogger(ShardSupervisor.class.getName());
     private static final long RETRY_NS_MIN = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long RETRY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
@@ -483,6 +486,9 @@ final class ShardSupervisor {
         var election = new FutureTask<>(() -> {
             try {
                 return elect(shard, candidacy);
+            } catch (RuntimeException bug) {
+                LOG.log(Level.SEVERE, "Internal error in an election of " + name, bug); // the caller may have left
+                throw bug;
             } finally {
                 busy.release();
             }
