@@ -108,12 +108,13 @@ final class TlsHandshakes {
     }
 
     void accept(Channel channel) {
-        for (var displaced = displace(); displaced != null; displaced = displace()) {
-            reject(displaced);
-        }
         var encryption = context.newHandler(channel.alloc());
         boolean isNative = isNative(encryption);
-        addPending(channel, heapBytes(isNative, 0));
+        int newBytes = heapBytes(isNative, 0);
+        for (var displaced = displace(newBytes); displaced != null; displaced = displace(newBytes)) {
+            reject(displaced);
+        }
+        addPending(channel, newBytes);
         channel.closeFuture().addListener(closed -> forget(channel));
         if (!isNative) {
             channel.pipeline().addLast(new KeyUpdateLimit());
@@ -189,13 +190,17 @@ final class TlsHandshakes {
                         + HandshakeLimit.JDK_HEAP_PER_BYTE * Math.max(0, receivedBytes - UNCHARGED_BYTES_MAX);
     }
 
-    /// Removes a pending connection; null if there is room for another one.
-    private synchronized @Nullable Channel displace() {
+    /// Removes a pending connection; null if there is room for another one that takes this much heap.
+    private synchronized @Nullable Channel displace(int newBytes) {
         int count = pending.size();
+        if (count < COUNT_MIN) {
+            return null;
+        }
         boolean isFull = count + sessions.count() - SurplusConnections.COUNT_MAX >= limits.clientsMax()
                 || heap.usedBytes() >= heap.bytesMax()
-                || (count + 1L) * HANDSHAKE_BYTES > ceiling.availableBytes();
-        if (count < COUNT_MIN || !isFull) {
+                || (count + 1L) * HANDSHAKE_BYTES > ceiling.availableBytes()
+                || !MeasuredHeap.allowsGrowth(heap.usedBytes() + newBytes, newBytes);
+        if (!isFull) {
             return null;
         }
         var displaced = pending.keySet().stream().skip(count / 2).findFirst().orElseThrow();

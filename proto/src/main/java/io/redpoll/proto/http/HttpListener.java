@@ -45,6 +45,12 @@ public final class HttpListener implements AutoCloseable {
 
     private static final int HANDSHAKE_HEAP_BYTES_MAX = HandshakeLimit.JDK_HEAP_PER_BYTE * HANDSHAKE_BYTES_MAX;
 
+    /// The heap that the headers of an incomplete request can take.
+    private static final int REQUEST_HEAP_BYTES = 64 << 10;
+
+    /// So many connections need no room in the heap: for health checks and an operator.
+    private static final int UNCHECKED_CONNECTIONS_MAX = 16;
+
     /// How much is read from one connection before the others. With TLS, each 23 bytes may be a record to decrypt.
     private static final int TURN_BYTES = 4 << 10;
 
@@ -120,7 +126,7 @@ public final class HttpListener implements AutoCloseable {
 
     private void admit(SocketChannel channel, @Nullable SslContext tls, Handler handler) {
         TcpSocketBudget.PROCESS.admit(channel);
-        if (connections.size() >= limits.connectionsMax() && !makeRoom()) {
+        if (isFull() && !makeRoom()) {
             channel.close();
             return;
         }
@@ -131,6 +137,13 @@ public final class HttpListener implements AutoCloseable {
         var connection = new HttpConnection(channel, limits, handler, threads, connections::remove);
         connections.add(connection);
         connection.start();
+    }
+
+    private boolean isFull() {
+        int count = connections.size();
+        return count >= limits.connectionsMax()
+                || (count >= UNCHECKED_CONNECTIONS_MAX
+                        && !MeasuredHeap.allowsGrowth((count + 1L) * REQUEST_HEAP_BYTES, REQUEST_HEAP_BYTES));
     }
 
     private static boolean hasHeapForHandshake(int receivedBytes) {
