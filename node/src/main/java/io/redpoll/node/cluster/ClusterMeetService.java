@@ -9,6 +9,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.cluster.Ids;
+import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;

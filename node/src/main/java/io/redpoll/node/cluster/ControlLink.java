@@ -5,6 +5,7 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.net.HostLookups;
 import io.redpoll.proto.peer.PeerChannels;

@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerServer;

@@ -10,6 +10,7 @@ import io.netty.channel.ChannelOption;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.cluster.MapChanges;
+import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.process.HeapBudget;

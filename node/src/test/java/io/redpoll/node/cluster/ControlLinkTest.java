@@ -15,6 +15,7 @@ import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.server.LogWatch;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerServer;

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
 import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
@@ -127,9 +128,22 @@ public record StateLimits(long heapBytes) {
     public Optional<String> refusal(ControlState state, ControlEntry entry) {
         // A sentinel that joins has a vote already, so it must fit into a state that clients have filled.
         var limits = entry.hasJoin() ? new StateLimits(heapBytes + heapBytes / 16) : this;
-        return invalidField(entry)
-                .or(() -> limits.excess(
-                        state.snapshot(), state.apply(entry).state().snapshot(), entry, SERIALIZED_BYTES_MAX));
+        return invalidField(entry).or(() -> {
+            var before = state.snapshot();
+            var after = state.apply(entry).state().snapshot();
+            return limits.excess(before, after, entry, SERIALIZED_BYTES_MAX)
+                    .or(() -> refusalByNodes(after)
+                            .filter(_ -> refusalByNodes(before).isEmpty()));
+        });
+    }
+
+    private static Optional<String> refusalByNodes(ControlSnapshot state) {
+        try {
+            MapCheck.checkEntries(state.getMap());
+            return Optional.empty();
+        } catch (IllegalArgumentException invalid) {
+            return Optional.of("the nodes would refuse the map: " + invalid.getMessage());
+        }
     }
 
     /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger

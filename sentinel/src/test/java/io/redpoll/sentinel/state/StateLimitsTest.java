@@ -9,6 +9,8 @@ import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.AddNode;
+import io.redpoll.proto.rpc.AdoptMap;
+import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
@@ -247,6 +249,20 @@ class StateLimitsTest {
         var applied = new ControlState(forged.build())
                 .apply(ControlEntry.newBuilder().setProposal(meet).build());
         assertFalse(applied.outcome().getAccepted());
+    }
+
+    @Test
+    void mapThatNodesWouldRefuseIsNotAdopted() {
+        var id = "a".repeat(100);
+        var map = ClusterMap.newBuilder()
+                .addNodes(node(0).setId(id))
+                .addShards(ShardEntry.newBuilder().setName("shard-1").setMaster(id));
+        var adopt = Proposal.newBuilder().setAdopt(AdoptMap.newBuilder().setMap(map));
+
+        assertEquals(
+                Optional.of("the nodes would refuse the map: the ID of a master is too long"),
+                SMALL.refusal(
+                        state, ControlEntry.newBuilder().setProposal(adopt).build()));
     }
 
     @Test

@@ -1,9 +1,7 @@
-package io.redpoll.node.cluster;
+package io.redpoll.proto.cluster;
 
 import com.google.protobuf.Message;
 import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.cluster.Ids;
-import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -13,7 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 
 /// Checks a cluster map from a peer before it is saved or used. Sentinels with the same heap have lower limits.
-final class MapCheck {
+public final class MapCheck {
     /// The heap of a connection to another node.
     private static final int NODE_BYTES = 16 << 10;
 
@@ -23,7 +21,7 @@ final class MapCheck {
     /// How much a shard's entry may grow for each node of the cluster, which may be its replica.
     private static final int REPLICA_BYTES_MAX = 1 << 10;
 
-    static final int SENTINELS_MAX = 128;
+    public static final int SENTINELS_MAX = 128;
 
     /// CLUSTER NODES repeats the ID of a master for each moving slot.
     private static final int MASTER_ID_LENGTH_MAX = 40;
@@ -33,10 +31,18 @@ final class MapCheck {
     /// Returns the most heap that the map takes, in bytes.
     ///
     /// @throws IllegalArgumentException with the reason if the map cannot be used
-    static long check(ClusterMap map) {
+    public static long check(ClusterMap map) {
         long bytes = map.getSerializedSize() + ParsedSize.of(map);
         boolean fits = bytes <= HeapBudget.PEERS.bytesMax() && hasFewEntries(map);
         require(fits, "it is too large for the heap of this node");
+        checkEntries(map);
+        return bytes;
+    }
+
+    /// The part of [#check] that is the same with any heap. Sentinels commit no map that fails it.
+    ///
+    /// @throws IllegalArgumentException with the reason
+    public static void checkEntries(ClusterMap map) {
         var ids = new HashSet<String>();
         for (var node : map.getNodesList()) {
             require(Ids.isValid(node.getId()) && ids.add(node.getId()), "the ID of a node is invalid");
@@ -61,7 +67,6 @@ final class MapCheck {
             checkSize(move, ENTRY_BYTES_MAX);
         }
         map.getSentinelsList().forEach(sentinel -> checkSize(sentinel, ENTRY_BYTES_MAX));
-        return bytes;
     }
 
     private static boolean hasFewEntries(ClusterMap map) {
