@@ -111,6 +111,9 @@ final class Elections implements Election.Coordinator {
         var requests = new Requests();
         var election = new Election(this, requests, events, clock, shard, candidacy);
         for (election.tick(); election.result() == null; election.tick()) {
+            if (group.isClosed()) {
+                throw new IOException("this sentinel is shutting down");
+            }
             var now = group.state().shard(shard.name()).orElse(null);
             if (now == null || isObsolete(shard, election.keptShards(), election.epoch(), now)) {
                 throw new IOException("the master was removed or has changed during the election");
