@@ -101,6 +101,7 @@ final class FollowerAdmission {
                         .build();
         RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
         if (request.hasPreviousLog()) {
+            RaftMessages.checkCounter(request.getPreviousLog().getIndex());
             positions.admit(request.getPreviousLog());
         }
         if (request.getEntriesCount() == 0) {

@@ -6,8 +6,8 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.rpc.CallId;
 
-/// Takes a snapshot when the entries since the last one are large. Ratis only counts them, and at a start it keeps all
-/// of them in the heap.
+/// Takes a snapshot when the entries since the last one are large. Ratis only counts them, and keeps all of them in
+/// the heap.
 final class LogCompaction implements PeriodicCheck {
     static final long BYTES_MAX = StateLimits.PROCESS.heapBytes() / 8;
 

@@ -39,6 +39,8 @@ final class RaftInstance implements AutoCloseable {
 
     static final SizeInBytes ENTRY_SIZE_MAX = SizeInBytes.valueOf("512KB");
 
+    private static final SizeInBytes UNLIMITED = SizeInBytes.valueOf(Integer.MAX_VALUE);
+
     private static final TimeDuration LONE_ELECTION_MAX = TimeDuration.valueOf(20, TimeUnit.MILLISECONDS);
 
     final String id;
@@ -156,7 +158,13 @@ final class RaftInstance implements AutoCloseable {
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("256KB"));
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("64KB"));
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("1MB"));
-        RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
+        // Closing the log during an eviction is a deadlock (RATIS-2719). LogCompaction keeps the log small instead.
+        RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, Integer.MAX_VALUE);
+        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, UNLIMITED);
+        // A thread that waits for room in the queue holds the log's lock, which the queue's thread needs if it fails.
+        // Only admitted entries get there.
+        RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
+        RaftServerConfigKeys.Log.setQueueByteLimit(properties, UNLIMITED);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, ENTRY_SIZE_MAX);
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         // Followers can make the leader load all segments that it still has.

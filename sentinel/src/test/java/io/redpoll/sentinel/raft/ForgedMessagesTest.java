@@ -289,17 +289,27 @@ class ForgedMessagesTest {
         Await.until("it is applied", () -> machine.state().sentinels().size() == 1);
     }
 
-    @Test
-    void memberRecoversFromASnapshotThatEndsBeforeItsLog() throws Exception {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 6_000})
+    void memberRecoversFromASnapshotThatEndsBeforeItsLog(int furtherEntries) throws Exception {
         for (int i = 0; i <= 11; i++) {
             append(i, change(GroupClient.noChange()), -1);
         }
         install(UUID.randomUUID().toString(), new byte[0]);
-        var next = request(12, change(ControlEntry.newBuilder().setJoin(SentinelEntry.getDefaultInstance())), 12);
+        var next =
+                request(12, change(ControlEntry.newBuilder().setJoin(SentinelEntry.getDefaultInstance())), 12)
+                        .toBuilder();
+        for (int i = 1; i <= furtherEntries; i++) {
+            next.addEntriesBuilder()
+                    .setTerm(1)
+                    .setIndex(12 + i)
+                    .getMetadataEntryBuilder()
+                    .setCommitIndex(12);
+        }
 
-        Await.until("it takes the next entry", () -> {
+        Await.until("it takes the next entries", () -> {
             try {
-                return forger.appendEntries(next).getServerReply().getSuccess();
+                return forger.appendEntries(next.build()).getServerReply().getSuccess();
             } catch (IOException restarting) {
                 return false;
             }
