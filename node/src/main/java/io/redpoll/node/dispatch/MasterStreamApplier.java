@@ -141,6 +141,9 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// the deletion of slots, because its record here would need the names of all their keys.
     private void requireReplicated() {
         for (int i = 0; i < requests.count(); i++) {
+            if (requests.isInline(i)) { // as in Redis: the stream may be out of step
+                throw new IllegalStateException("it sent an inline command");
+            }
             var command = dispatcher.commandOf(session, requests, i);
             if (command.name.equals("cluster|flushslot") || name(i).is("TRIMSLOTS")) {
                 throw new IllegalStateException("it has deleted whole slots, so a full resynchronization follows");

@@ -229,7 +229,7 @@ class RedisStreamTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"*x\r\n", "HELLO 3\r\n"})
+    @ValueSource(strings = {"*x\r\n", "INCR key\r\n", "*2\r\n$5\r\nHELLO\r\n$1\r\n3\r\n"})
     void replicationStartsAgainAfterNonsense(String nonsense) throws IOException {
         master.nextLink().sendEmptyFile().send(nonsense);
         master.nextLink().sendEmptyFile().send(command("INCR key"));
