@@ -7,10 +7,14 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /// Runs work for which a client waits and which must not block the event loop: changes that the group must commit, and
 /// requests to other processes.
 final class DeferredWork {
+    private static final Logger LOG = Logger.getLogger(DeferredWork.class.getName());
+
     /// The threads that take a request to the leader.
     private static final int REQUEST_BYTES = 8 << 10;
 
@@ -39,9 +43,9 @@ final class DeferredWork {
             Consumer<RespWriter> reply;
             try {
                 reply = outcome(work);
-            } catch (RuntimeException | Error bug) {
+            } catch (Error fatal) {
                 task.end();
-                throw bug;
+                throw fatal;
             }
             task.endWithReply(session.connection(), () -> {
                 if (!session.isClosing()) {
@@ -64,6 +68,9 @@ final class DeferredWork {
         } catch (IOException noAgreement) {
             var text = "ERR " + String.valueOf(noAgreement.getMessage()).replace('\n', ' ');
             return reply -> reply.error(text);
+        } catch (RuntimeException bug) {
+            LOG.log(Level.SEVERE, "Internal error in a command", bug);
+            return reply -> reply.error(CommandException.INTERNAL.wire());
         }
     }
 }
