@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.AssignSlots;
@@ -16,6 +17,9 @@ import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -114,6 +118,35 @@ class SilentMasterTest {
 
         Await.until("failover", replica::leads);
         assertTrue(System.nanoTime() - interruptedAtNs.get() >= TimeUnit.MILLISECONDS.toNanos(longerMs));
+    }
+
+    /// Its thread would keep the whole sentinel in the heap.
+    @Test
+    void electionThatWaitsForALeaseEndsWithItsSentinel(@TempDir Path directory) throws IOException {
+        replica.beforePromise(() -> {
+            master.terms =
+                    master.terms.toBuilder().setDurationMs(Integer.MAX_VALUE).build();
+            awaitSeen(master, status -> status.getLeaseMs() == Integer.MAX_VALUE);
+        });
+        master.suspend();
+        Await.until(
+                "the appointment",
+                () -> sentinels.map().getShards(0).getMaster().equals(replica.id()));
+        var dump = directory.resolve("threads");
+        assertTrue(hasElectionThread(dump));
+
+        sentinels.stop(0);
+
+        Await.until("the election ends", () -> !hasElectionThread(dump));
+    }
+
+    private static boolean hasElectionThread(Path dump) {
+        return assertDoesNotThrow(() -> {
+            Files.deleteIfExists(dump);
+            ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                    .dumpThreads(dump.toString(), HotSpotDiagnosticMXBean.ThreadDumpFormat.TEXT_PLAIN);
+            return Files.readString(dump).contains("Elections.run");
+        });
     }
 
     @Test
