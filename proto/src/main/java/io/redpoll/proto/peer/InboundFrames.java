@@ -8,6 +8,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.util.concurrent.Future;
@@ -132,9 +133,10 @@ final class InboundFrames extends ChannelDuplexHandler {
         }
         received.release();
         passFrames(context);
-        if (!chargesUnsent && !context.isRemoved()) {
+        var grpc = chargesUnsent ? null : context.pipeline().context(Http2ConnectionHandler.class);
+        if (grpc != null) {
             chargesUnsent = true;
-            context.pipeline().addLast(new UnsentFrames(usage)); // gRPC has added its handler by now
+            context.pipeline().addLast(new UnsentFrames(usage, grpc));
         }
     }
 
