@@ -129,7 +129,11 @@ final class TlsHandshakes {
         var turn = hellos.computeIfAbsent(channel.eventLoop(), ClientHelloQueue::new)
                 .newHandler();
         var records = new IncompleteRecords(this::closeIfExhausted);
-        channel.pipeline().addLast(limit, turn, new ReadBufferRelease(), records, encryption, new Handshake());
+        channel.pipeline().addLast(limit, turn, new ReadBufferRelease(), records, encryption);
+        if (isNative) {
+            channel.pipeline().addLast(new TicketFlush());
+        }
+        channel.pipeline().addLast(new Handshake());
     }
 
     /// Sessions that were idle while the memory filled may all begin a record now. Peers have their own limits.

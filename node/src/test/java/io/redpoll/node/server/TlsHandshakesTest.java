@@ -105,6 +105,20 @@ class TlsHandshakesTest {
         assertFalse(channels.getLast().isOpen());
     }
 
+    @Test
+    void ticketsAndAShortFirstReplyAreSentInOnePiece() throws Exception {
+        configure();
+        var server = channels.getFirst();
+        handshakes.accept(server);
+        connectTo(server);
+
+        server.writeAndFlush(Unpooled.wrappedBuffer(new byte[1]));
+
+        assertEquals(1, server.outboundMessages().size());
+        assertTrue(((ByteBuf) server.outboundMessages().element()).readableBytes() > 200, "it has the tickets");
+        server.releaseOutbound();
+    }
+
     private List<EmbeddedChannel> connectMany() throws Exception {
         configure();
         var servers = Stream.generate(EmbeddedChannel::new)

@@ -1,0 +1,69 @@
+package io.redpoll.node.server;
+
+import io.netty.buffer.AbstractByteBufAllocator;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+
+/// Makes room for the session tickets of TLS 1.3, which BoringSSL sends with the first reply. Sits behind the TLS
+/// handler until then.
+///
+/// Netty sizes its buffers for the reply alone. So it would send the tickets in up to 1,500 pieces, which take
+/// 400 KB of heap.
+final class TicketFlush extends ChannelOutboundHandlerAdapter {
+    /// Two tickets, each with the longest chain of certificates that a client may have.
+    private static final int TICKETS_BYTES_MAX = 36 << 10;
+
+    private boolean hasReply;
+
+    @Override
+    public void write(ChannelHandlerContext context, Object reply, ChannelPromise promise) {
+        hasReply = true;
+        context.write(reply, promise);
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext context) {
+        if (!hasReply) {
+            context.flush();
+            return;
+        }
+        context.pipeline().remove(this);
+        var config = context.channel().config();
+        var large = new LargeBuffers(config.getAllocator());
+        config.setAllocator(large);
+        try {
+            context.flush();
+        } finally {
+            config.setAllocator(large.usual);
+            large.bytesMin = 0; // a listener of the write may have kept it
+        }
+    }
+
+    private static final class LargeBuffers extends AbstractByteBufAllocator {
+        final ByteBufAllocator usual;
+        volatile int bytesMin = TICKETS_BYTES_MAX;
+
+        LargeBuffers(ByteBufAllocator usual) {
+            super(/* preferDirect= */ true);
+            this.usual = usual;
+        }
+
+        @Override
+        protected ByteBuf newDirectBuffer(int bytes, int bytesMax) {
+            return usual.directBuffer(Math.clamp(bytesMin, bytes, bytesMax), bytesMax);
+        }
+
+        @Override
+        protected ByteBuf newHeapBuffer(int bytes, int bytesMax) {
+            return usual.heapBuffer(bytes, bytesMax);
+        }
+
+        @Override
+        public boolean isDirectBufferPooled() {
+            return usual.isDirectBufferPooled();
+        }
+    }
+}
