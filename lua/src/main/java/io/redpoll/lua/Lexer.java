@@ -102,7 +102,7 @@ final class Lexer {
             case Token.NAME, Token.STRING, Token.NUMBER -> {
                 String text = buffer.toString(StandardCharsets.ISO_8859_1);
                 int nul = text.indexOf(0);
-                yield nul < 0 ? text : text.substring(0, nul);
+                yield text.substring(0, Math.min(nul < 0 ? text.length() : nul, LuaString.EXCERPT_BYTES_MAX));
             }
             default -> Token.text(kind);
         };

@@ -249,6 +249,15 @@ final class LuaBoundsTest {
     }
 
     @Test
+    void syntaxErrorQuotesOnlyTheStartOfALongToken() {
+        var text = LuaString.of("\"" + "x".repeat(1 << 20) + "\"");
+
+        var error = assertThrows(LuaSyntaxError.class, () -> LuaCode.compile(text, "@text"));
+
+        assertTrue(error.text().length() < LuaString.EXCERPT_BYTES_MAX + 100);
+    }
+
+    @Test
     void resizingATableEarnsNoMemory() {
         assertOutOfMemory("""
                 local t = {}
