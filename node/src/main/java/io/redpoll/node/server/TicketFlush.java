@@ -16,21 +16,18 @@ final class TicketFlush extends ChannelOutboundHandlerAdapter {
     /// Two tickets, each with the longest chain of certificates that a client may have.
     private static final int TICKETS_BYTES_MAX = 36 << 10;
 
-    private boolean hasReply;
-
+    /// BoringSSL sends nothing for an empty write.
     @Override
     public void write(ChannelHandlerContext context, Object reply, ChannelPromise promise) {
-        hasReply = true;
+        boolean isEmpty = reply instanceof ByteBuf bytes && !bytes.isReadable();
         context.write(reply, promise);
+        if (!isEmpty && !context.isRemoved()) {
+            context.pipeline().remove(this);
+            flushWithRoom(context);
+        }
     }
 
-    @Override
-    public void flush(ChannelHandlerContext context) {
-        if (!hasReply) {
-            context.flush();
-            return;
-        }
-        context.pipeline().remove(this);
+    private static void flushWithRoom(ChannelHandlerContext context) {
         var config = context.channel().config();
         var large = new LargeBuffers(config.getAllocator());
         config.setAllocator(large);

@@ -112,10 +112,16 @@ class TlsHandshakesTest {
         handshakes.accept(server);
         connectTo(server);
 
+        server.writeAndFlush(Unpooled.EMPTY_BUFFER); // as before an UPGRADE
+        server.releaseOutbound();
         server.writeAndFlush(Unpooled.wrappedBuffer(new byte[1]));
 
-        assertEquals(1, server.outboundMessages().size());
-        assertTrue(((ByteBuf) server.outboundMessages().element()).readableBytes() > 200, "it has the tickets");
+        var sizes = server.outboundMessages().stream()
+                .map(piece -> ((ByteBuf) piece).readableBytes())
+                .filter(bytes -> bytes > 0)
+                .toList();
+        assertEquals(1, sizes.size());
+        assertTrue(sizes.getFirst() > 200, "it has the tickets");
         server.releaseOutbound();
     }
 
