@@ -7,9 +7,13 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /// Charges the frames that gRPC has written, until the socket has taken them or they are freed. That can be long after
 /// the end of their call. Sits behind gRPC's handler, and runs on the connection's event loop.
@@ -34,33 +38,57 @@ final class UnsentFrames extends ChannelDuplexHandler {
     private final Http2Connection connection;
     private long count;
     private long unsentBytes;
-    private long largeBytes;
 
-    /// The part of [#largeBytes] that is included in [#unsentBytes].
-    private long chargedLargeBytes;
+    /// The large frames that are not included in [#unsentBytes].
+    private final Set<LargeFrame> uncharged = new HashSet<>();
+
+    /// Whether a stream has closed since the last check.
+    private boolean hasStreamClosed;
+
+    /// Not a record, because two frames are never equal.
+    private static final class LargeFrame {
+        final ByteBuf content;
+        final int length;
+
+        LargeFrame(ByteBuf content, int length) {
+            this.content = content;
+            this.length = length;
+        }
+
+        /// Whether a slice of it may be in the socket's queue, and so keep all of it.
+        boolean isBegun() {
+            return content.readableBytes() < length;
+        }
+    }
 
     /// @param grpcContext the context of an [Http2ConnectionHandler]
     UnsentFrames(PeerMemory.Usage usage, ChannelHandlerContext grpcContext) {
         this.usage = usage;
         this.grpcContext = grpcContext;
         this.connection = ((Http2ConnectionHandler) grpcContext.handler()).connection();
+        connection.addListener(new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamClosed(Http2Stream stream) {
+                hasStreamClosed |= !uncharged.isEmpty();
+            }
+        });
     }
 
     @Override
     public void write(ChannelHandlerContext context, Object frame, ChannelPromise promise) throws Http2Exception {
         var content = frame instanceof ByteBufHolder data ? data.content() : Unpooled.EMPTY_BUFFER;
         int length = content.readableBytes();
+        var large = length > SMALL_BYTES_MAX ? new LargeFrame(content, length) : null;
+        if (large != null) {
+            uncharged.add(large);
+        }
         var written = promise.unvoid();
         context.write(frame, written);
-        // After the write, because a charge may close the connection.
-        boolean isLarge = length > SMALL_BYTES_MAX;
-        largeBytes += isLarge ? length : 0;
-        add(1, isLarge ? 0 : length);
+        add(1, large == null ? length : 0); // after the write, because a charge may close the connection
         written.addListener(result -> {
-            if (result.isSuccess() || length == 0 || usage.isClosed()) {
-                release(length);
-            } else {
-                context.executor().execute(() -> releaseDiscarded(content, length));
+            add(-1, large != null && uncharged.remove(large) ? 0 : -length);
+            if (!result.isSuccess() && length > 0 && !usage.isClosed()) {
+                context.executor().execute(() -> chargeDiscarded(content, length));
             }
         });
         chargeEndedCalls();
@@ -72,45 +100,42 @@ final class UnsentFrames extends ChannelDuplexHandler {
         context.fireChannelReadComplete();
     }
 
-    private void release(int length) {
-        if (length <= SMALL_BYTES_MAX) {
-            add(-1, -length);
-            return;
-        }
-        largeBytes -= length;
-        add(-1, 0);
-        chargeLarge(Math.min(chargedLargeBytes, largeBytes));
-    }
-
     /// A slice in the socket's queue keeps the whole frame. An empty write shows when that queue has passed.
-    private void releaseDiscarded(ByteBuf content, int length) {
-        boolean isKept = content.refCnt() > 0;
-        release(length);
-        if (isKept) {
+    private void chargeDiscarded(ByteBuf content, int length) {
+        if (content.refCnt() > 0) {
             grpcContext.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> add(-1, -length));
             add(1, length);
         }
     }
 
-    /// A frame does not tell its call, so all large ones count while a call that has ended keeps any.
+    /// A frame does not tell its call, so each one is charged that may belong to a call that has ended.
     private void chargeEndedCalls() throws Http2Exception {
-        if (largeBytes > 0) {
-            boolean isAnyKept = connection.forEachActiveStream(stream -> !keepsFramesOfEndedCall(stream)) != null;
-            chargeLarge(isAnyKept ? largeBytes : 0);
+        if (uncharged.isEmpty()) {
+            return;
         }
+        var flow = connection.remote().flowController();
+        if (hasStream(stream -> hasEnded(stream) && flow.hasFlowControlled(stream))) {
+            chargeLarge(_ -> true);
+        } else if (hasStreamClosed || hasStream(this::hasEnded)) {
+            chargeLarge(LargeFrame::isBegun);
+        }
+        hasStreamClosed = false;
+    }
+
+    private boolean hasStream(Predicate<Http2Stream> condition) throws Http2Exception {
+        return connection.forEachActiveStream(stream -> !condition.test(stream)) != null;
     }
 
     /// A stream keeps its frames until its reset is written, and those of a request even after the response.
-    private boolean keepsFramesOfEndedCall(Http2Stream stream) {
-        boolean hasEnded = stream.isResetSent()
+    private boolean hasEnded(Http2Stream stream) {
+        return stream.isResetSent()
                 || (!connection.isServer() && !stream.state().remoteSideOpen());
-        return hasEnded && connection.remote().flowController().hasFlowControlled(stream);
     }
 
-    private void chargeLarge(long bytes) {
-        long moreBytes = bytes - chargedLargeBytes;
-        chargedLargeBytes = bytes;
-        add(0, moreBytes);
+    private void chargeLarge(Predicate<LargeFrame> condition) {
+        var frames = uncharged.stream().filter(condition).toList();
+        frames.forEach(uncharged::remove);
+        add(0, frames.stream().mapToLong(frame -> frame.length).sum());
     }
 
     private void add(int frames, long bytes) {

@@ -18,6 +18,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.ArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class UnsentFramesTest {
     private static final int FRAMES = 10_000;
+    private static final int LARGE_BYTES = 1 << 20;
 
     private final PeerMemory.Usage usage = new PeerMemory(512 << 10).open(true, () -> {});
     private final Http2ConnectionHandler http2 = new Http2ConnectionHandlerBuilder()
@@ -97,7 +99,7 @@ class UnsentFramesTest {
         for (streamId = 3; streamId < 30 && !usage.isClosed(); streamId += 2) {
             http2.encoder()
                     .writeHeaders(http2Context, streamId, new DefaultHttp2Headers(), 0, false, channel.newPromise());
-            channel.writeAndFlush(new DefaultByteBufHolder(Unpooled.wrappedBuffer(new byte[1 << 20])));
+            channel.writeAndFlush(new DefaultByteBufHolder(Unpooled.wrappedBuffer(new byte[LARGE_BYTES])));
             afterEach.accept(http2.connection().stream(streamId));
             channel.runPendingTasks();
         }
@@ -127,6 +129,26 @@ class UnsentFramesTest {
             channel.flush();
         });
         assertEquals(isFull, usage.isClosed());
+    }
+
+    @Test
+    void framesOfCancelledCallsAreChargedWhileTheSocketKeepsTheirLastByte() throws Http2Exception {
+        var flow = http2.encoder().flowController();
+        flow.initialWindowSize(LARGE_BYTES - 1);
+        flow.incrementWindowSize(http2.connection().connectionStream(), 100 * LARGE_BYTES);
+        var streams = new ArrayList<Http2Stream>();
+        sendLargeFrames(streams::add);
+        isSocketFull = true;
+        for (var stream : streams) {
+            flow.incrementWindowSize(stream, 1);
+        }
+        channel.flush();
+        assertTrue(streams.stream().noneMatch(flow::hasFlowControlled));
+
+        streams.forEach(Http2Stream::close);
+        channel.pipeline().fireChannelReadComplete();
+
+        assertTrue(usage.isClosed());
     }
 
     @Test
