@@ -45,7 +45,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// This much is part of the charge for the call, so that heartbeats and acknowledgements always fit.
     private static final int PREPAID_BYTES = 2 << 10;
 
-    /// From this size on, gRPC reports when it has sent a reply. [UnsentFrames] charges smaller ones.
+    /// From this size on, gRPC reports when it has sent a reply of a stream. [UnsentFrames] charges smaller ones.
     private static final int LARGE_REPLY_BYTES = 32 << 10;
 
     /// How long a request waits for others to release their memory.
@@ -238,8 +238,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         public void sendMessage(R reply) {
             // The replication service limits its buffers itself.
             int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
-            if (bytes >= LARGE_REPLY_BYTES && replyBytes.getAndAdd(bytes) >= 0) {
+            int bytesMin = method.getType().serverSendsOneMessage() ? PREPAID_BYTES : LARGE_REPLY_BYTES;
+            if (bytes >= bytesMin && replyBytes.getAndAdd(bytes) >= 0) {
                 usage.charge(0, bytes);
+                awaitRoom();
                 if (usage.isClosed()) {
                     return;
                 }
@@ -251,6 +253,19 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             synchronized (this) {
                 if (!hasEnded) {
                     super.sendMessage(reply);
+                }
+            }
+        }
+
+        /// Otherwise many threads would fill buffers faster than the event loops close connections.
+        private void awaitRoom() {
+            for (int waitedMs = 0;
+                    Thread.currentThread().isVirtual() && usage.mustWaitForRoom();
+                    waitedMs += RETRY_MS) {
+                if (waitedMs >= WAIT_MS_MAX) {
+                    usage.evict();
+                } else {
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
                 }
             }
         }

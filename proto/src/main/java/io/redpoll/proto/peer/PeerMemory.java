@@ -43,6 +43,9 @@ final class PeerMemory {
 
     private final AtomicLong nativeBytes = new AtomicLong();
 
+    /// The native memory of evicted connections that their event loops have not closed yet.
+    private final AtomicLong closingBytes = new AtomicLong();
+
     /// Oldest first.
     @GuardedBy("this")
     private final List<Usage> usages = new ArrayList<>();
@@ -99,7 +102,7 @@ final class PeerMemory {
             }
         }
         if (victim != null) {
-            victim.close();
+            victim.beginClosing();
         }
         return victim;
     }
@@ -134,6 +137,10 @@ final class PeerMemory {
 
         @GuardedBy("this")
         private long ownClosedBytes;
+
+        /// This connection's part of [#closingBytes].
+        @GuardedBy("this")
+        private long ownClosingBytes;
 
         /// The largest copy of frames that gRPC has made. Charged for each running call.
         @GuardedBy("this")
@@ -228,8 +235,13 @@ final class PeerMemory {
             }
         }
 
+        /// Whether a large reply must wait, because the room that was made for it is not free yet.
+        boolean mustWaitForRoom() {
+            return !isClosed && closingBytes.get() > NATIVE_BYTES_MIN;
+        }
+
         void evict() {
-            close();
+            beginClosing();
             disconnect.run();
         }
 
@@ -237,9 +249,20 @@ final class PeerMemory {
             return isClosed;
         }
 
+        /// Called when the socket is closed.
         void close() {
+            beginClosing();
+            synchronized (this) {
+                closingBytes.addAndGet(-ownClosingBytes);
+                ownClosingBytes = 0;
+            }
+        }
+
+        private void beginClosing() {
             synchronized (this) {
                 if (!isClosed) {
+                    ownClosingBytes = ownNativeBytes;
+                    closingBytes.addAndGet(ownClosingBytes);
                     ownClosedBytes = Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + keptHeapBytes);
                     closedConnections.charge(runningCalls > 0 ? ownClosedBytes : 0);
                     heap.release(runningCalls * copyBytesMax);

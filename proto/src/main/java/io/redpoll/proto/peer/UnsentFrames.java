@@ -33,11 +33,15 @@ final class UnsentFrames extends ChannelDuplexHandler {
     /// connections.
     private static final int SMALL_BYTES_MAX = 128 << 10;
 
+    /// The heap of a call's status, with the longest trailers that a server may send.
+    private static final int ENDED_STREAM_BYTES = 72 << 10;
+
     private final PeerMemory.Usage usage;
     private final ChannelHandlerContext grpcContext;
     private final Http2Connection connection;
     private long count;
     private long unsentBytes;
+    private int endedStreams;
 
     /// The large frames that are not included in [#unsentBytes].
     private final Set<LargeFrame> uncharged = new HashSet<>();
@@ -97,7 +101,24 @@ final class UnsentFrames extends ChannelDuplexHandler {
     @Override
     public void channelReadComplete(ChannelHandlerContext context) throws Http2Exception {
         chargeEndedCalls();
+        chargeEndedStreams(context);
         context.fireChannelReadComplete();
+    }
+
+    /// A client keeps the status of a call until the socket has taken the reset of its stream.
+    private void chargeEndedStreams(ChannelHandlerContext context) throws Http2Exception {
+        var queue = context.channel().unsafe().outboundBuffer();
+        int before = endedStreams;
+        endedStreams = 0;
+        if (!connection.isServer() && queue != null && !queue.isEmpty()) {
+            connection.forEachActiveStream(stream -> {
+                endedStreams += hasEnded(stream) ? 1 : 0;
+                return true;
+            });
+        }
+        if (endedStreams != before) {
+            usage.charge((long) (endedStreams - before) * ENDED_STREAM_BYTES, 0);
+        }
     }
 
     /// A slice in the socket's queue keeps the whole frame. An empty write shows when that queue has passed.

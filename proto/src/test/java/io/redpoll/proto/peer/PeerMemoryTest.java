@@ -89,6 +89,19 @@ class PeerMemoryTest {
     }
 
     @Test
+    void repliesWaitUntilAnEvictedConnectionIsClosed() {
+        var limited = new PeerMemory(512 << 10);
+        var evicted = limited.open(true, () -> {});
+        var other = limited.open(true, () -> {});
+
+        evicted.charge(0, 5 << 20);
+        assertTrue(other.mustWaitForRoom());
+
+        evicted.close();
+        assertFalse(other.mustWaitForRoom());
+    }
+
+    @Test
     void floodOfConnectionsSparesTheOldestAndTheNewest() throws IOException {
         var channels = new ArrayList<Channel>();
         for (int i = 0; i < 100; i++) {

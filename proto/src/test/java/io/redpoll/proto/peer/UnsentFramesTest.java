@@ -45,7 +45,9 @@ class UnsentFramesTest {
     private final class Socket extends ChannelOutboundHandlerAdapter {
         @Override
         public void flush(ChannelHandlerContext context) {
-            if (!isSocketFull) {
+            if (isSocketFull) {
+                context.channel().unsafe().outboundBuffer().addFlush();
+            } else {
                 context.flush();
             }
         }
@@ -149,6 +151,21 @@ class UnsentFramesTest {
         channel.pipeline().fireChannelReadComplete();
 
         assertTrue(usage.isClosed());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void endedStreamsAreChargedWhileTheSocketIsFull(boolean isFull) {
+        isSocketFull = isFull;
+        for (int id = 3; id < 30; id += 2) {
+            http2.encoder().writeHeaders(http2Context, id, new DefaultHttp2Headers(), 0, false, channel.newPromise());
+            http2.connection().stream(id).closeRemoteSide();
+        }
+        channel.flush();
+
+        channel.pipeline().fireChannelReadComplete();
+
+        assertEquals(isFull, usage.isClosed());
     }
 
     @Test
