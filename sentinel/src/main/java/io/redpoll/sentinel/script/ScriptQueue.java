@@ -35,6 +35,9 @@ public final class ScriptQueue implements AutoCloseable {
     private final Events events;
     private final List<Job> jobs = new ArrayList<>();
 
+    /// So that a flood of events queues only one task.
+    private boolean isStartQueued;
+
     /// Starts the processes. Its thread exists only while there is work.
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().name("scripts").daemon().factory(), (task, closed) -> {});
@@ -86,7 +89,17 @@ public final class ScriptQueue implements AutoCloseable {
         if (jobs.size() > QUEUED_MAX) {
             jobs.stream().filter(job -> !job.isRunning).findFirst().ifPresent(jobs::remove);
         }
-        timer.execute(this::startDue);
+        if (!isStartQueued) {
+            isStartQueued = true;
+            timer.execute(this::startQueued);
+        }
+    }
+
+    private void startQueued() {
+        synchronized (this) {
+            isStartQueued = false;
+        }
+        startDue();
     }
 
     public synchronized List<Pending> pending() {
