@@ -235,6 +235,15 @@ public final class ControlPlane implements AutoCloseable {
         next = channels.loop().schedule(this::tick, pauseNs, TimeUnit.NANOSECONDS);
     }
 
+    /// A planned tick would keep this whole sentinel in the heap for seconds.
+    private void stopTicks() {
+        var planned = next;
+        if (planned != null) {
+            planned.cancel(false);
+        }
+        health.close();
+    }
+
     /// Disconnects the nodes if this sentinel was removed from the group. It gets no more changes of the map, so the
     /// nodes must get them from another sentinel.
     private void endIfRemoved() {
@@ -300,7 +309,7 @@ public final class ControlPlane implements AutoCloseable {
         rebalance.close();
         watchers.close();
         services.forEach(PeerServices::close);
-        channels.loop().submit(health::close).awaitUninterruptibly(CLOSE_MS_MAX);
+        channels.loop().submit(this::stopTicks).awaitUninterruptibly(CLOSE_MS_MAX);
         channels.close();
         membership.close();
     }
