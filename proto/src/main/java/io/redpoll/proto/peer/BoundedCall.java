@@ -48,7 +48,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// From this size on, gRPC reports when it has sent a reply of a stream. [UnsentFrames] charges smaller ones.
     private static final int LARGE_REPLY_BYTES = 32 << 10;
 
-    /// How long a request waits for others to release their memory.
+    /// How long a request or a reply waits for others to release their memory.
     private static final int WAIT_MS_MAX = 1_000;
 
     private static final int RETRY_MS = 10;
@@ -238,6 +238,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         public void sendMessage(R reply) {
             // The replication service limits its buffers itself.
             int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
+            // UnsentFrames charges a reply, too, but only when the event loop gets to it.
             int bytesMin = method.getType().serverSendsOneMessage() ? PREPAID_BYTES : LARGE_REPLY_BYTES;
             if (bytes >= bytesMin && replyBytes.getAndAdd(bytes) >= 0) {
                 usage.charge(0, bytes);
@@ -259,14 +260,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
         /// Otherwise many threads would fill buffers faster than the event loops close connections.
         private void awaitRoom() {
-            for (int waitedMs = 0;
-                    Thread.currentThread().isVirtual() && usage.mustWaitForRoom();
-                    waitedMs += RETRY_MS) {
-                if (waitedMs >= WAIT_MS_MAX) {
-                    usage.evict();
-                } else {
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
-                }
+            int waitMsMax = Thread.currentThread().isVirtual() ? WAIT_MS_MAX : 0;
+            for (int waitedMs = 0; waitedMs < waitMsMax && usage.mustWaitForRoom(); waitedMs += RETRY_MS) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
             }
         }
 

@@ -74,6 +74,10 @@ final class UnsentFrames extends ChannelDuplexHandler {
             @Override
             public void onStreamClosed(Http2Stream stream) {
                 hasStreamClosed |= !uncharged.isEmpty();
+                if (endedStreams > 0) { // if it was another stream, the next read corrects that
+                    endedStreams--;
+                    usage.charge(-ENDED_STREAM_BYTES, 0);
+                }
             }
         });
     }
@@ -112,7 +116,7 @@ final class UnsentFrames extends ChannelDuplexHandler {
         endedStreams = 0;
         if (!connection.isServer() && queue != null && !queue.isEmpty()) {
             connection.forEachActiveStream(stream -> {
-                endedStreams += hasEnded(stream) ? 1 : 0;
+                endedStreams += stream.state().remoteSideOpen() ? 0 : 1;
                 return true;
             });
         }
