@@ -59,6 +59,9 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// The tasks of a peer's new calls keep these calls alive, also if the connection is closed to make room.
     static final int CALLS_AT_ONCE_MAX = 4;
 
+    /// A connection that never yields can get replies to 80,000 frames in one turn.
+    private static final int UNCHARGED_WRITES_MAX = 256;
+
     /// The interval of probes while reading is paused.
     private static final long PROBE_MS = 1_000;
 
@@ -88,6 +91,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     private int callsSinceYield;
     private boolean isEncrypted;
     private int encryptedWrites;
+    private int unflushedWrites;
 
     /// The peak since the last charge.
     private int encryptedWritesMax;
@@ -157,6 +161,9 @@ final class InboundFrames extends ChannelDuplexHandler {
             }
             hasPreface = true;
             passFrame(context, length);
+            if (unflushedWrites > UNCHARGED_WRITES_MAX) {
+                chargeQueues(context);
+            }
             framesSinceYield += yieldsToTasks ? 1 : 0;
             callsSinceYield += streams.lastId() == lastId ? 0 : 1;
             if (isYielding()) {
@@ -304,16 +311,21 @@ final class InboundFrames extends ChannelDuplexHandler {
         }
     }
 
-    /// Charges the queues in both directions. Replies to control frames wait there if the peer does not read.
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         if (!isYielding()) { // the tasks run before the next read
             beginTurn();
         }
         context.fireChannelReadComplete();
+        chargeQueues(context);
+    }
+
+    /// Charges the queues in both directions. Replies to control frames wait there if the peer does not read.
+    private void chargeQueues(ChannelHandlerContext context) {
         var unsent = context.channel().unsafe().outboundBuffer();
         if (unsent != null) { // null if the channel is closed
-            long heapBytes = (long) Math.max(unsent.size(), encryptedWritesMax) * BUFFER_OVERHEAD_BYTES;
+            long heapBytes =
+                    (long) Math.max(unsent.size() + unflushedWrites, encryptedWritesMax) * BUFFER_OVERHEAD_BYTES;
             encryptedWritesMax = encryptedWrites;
             long nativeBytes = unsent.totalPendingWriteBytes() + unread.capacity();
             usage.charge(heapBytes - queuedHeapBytes, nativeBytes - queuedNativeBytes);
@@ -325,11 +337,18 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// Counts unfinished writes, because TLS merges them into one buffer, which keeps the promise of each.
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+        unflushedWrites++;
         if (isEncrypted && !promise.isVoid()) {
             encryptedWritesMax = Math.max(encryptedWritesMax, ++encryptedWrites);
             promise.addListener(onWritten);
         }
         context.write(message, promise);
+    }
+
+    @Override
+    public void flush(ChannelHandlerContext context) {
+        unflushedWrites = 0;
+        context.flush();
     }
 
     /// gRPC asks for more after each read.

@@ -130,6 +130,29 @@ class InboundFramesTest {
     }
 
     @Test
+    void repliesToFramesAreChargedBeforeTheTurnEnds() {
+        var usage = new PeerMemory(512 << 10).open(true, () -> {});
+        var replying = new SimpleChannelInboundHandler<ByteBuf>() {
+            @Override
+            protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
+                frames++;
+                context.write(Unpooled.wrappedBuffer(new byte[13]));
+            }
+        };
+        var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, false), replying);
+        var received = Unpooled.buffer();
+        for (int i = 0; i < 10_000; i++) {
+            received.writeBytes(frame(DATA, 0, 1, new byte[1]));
+        }
+
+        receive(channel, received);
+
+        assertTrue(usage.isClosed());
+        assertTrue(frames < 2_000, frames + " frames got a reply");
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
     void largeFramesDoNotAdmitARunThatGrpcWouldCopy() {
         var usage = new PeerMemory(8 << 20).open(true, () -> {});
         var channel = new EmbeddedChannel(InboundFrames.fromServer(usage, false));
