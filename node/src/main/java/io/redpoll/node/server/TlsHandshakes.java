@@ -23,6 +23,7 @@ import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.process.MemoryCeiling;
 import java.net.InetSocketAddress;
+import java.security.cert.CertificateEncodingException;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,6 +35,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the TLS handshake for new connections. A connection becomes a client only after its handshake, so a peer
@@ -59,6 +61,9 @@ final class TlsHandshakes {
 
     /// Enough for the first message of a client.
     private static final int UNCHARGED_BYTES_MAX = 2 << 10;
+
+    /// Enough for a client's certificate with those of two authorities.
+    private static final int UNCHECKED_CHAIN_BYTES_MAX = 5 << 10;
 
     /// So many handshakes, and so many sessions, need no room under the ceiling: for peers and operators.
     static final int COUNT_MIN = 32;
@@ -301,9 +306,23 @@ final class TlsHandshakes {
             }
         }
 
-        /// The JDK keeps what the client has sent in the heap, and only the garbage collector knows its size.
+        /// The JDK keeps what the client has sent in the heap, and only the garbage collector knows its size. BoringSSL
+        /// keeps only its certificates there.
         private boolean isTooLarge(SslHandler encryption) {
-            return !isNative(encryption) && !MeasuredHeap.hasRoomForClient(0);
+            boolean isSmall = isNative(encryption) && chainBytes(encryption) <= UNCHECKED_CHAIN_BYTES_MAX;
+            return !isSmall && !MeasuredHeap.hasRoomForClient(0);
+        }
+
+        private static long chainBytes(SslHandler encryption) {
+            try {
+                long bytes = 0;
+                for (var certificate : encryption.engine().getSession().getPeerCertificates()) {
+                    bytes += certificate.getEncoded().length;
+                }
+                return bytes;
+            } catch (SSLPeerUnverifiedException | CertificateEncodingException withoutChain) {
+                return 0;
+            }
         }
 
         /// The user that the client's certificate names, otherwise the default one.
