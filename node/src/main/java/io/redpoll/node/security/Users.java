@@ -217,6 +217,11 @@ public final class Users {
         heap.charge(users.values().stream().mapToLong(AclUser::bytes).sum() - heap.usedBytes());
     }
 
+    /// Ends the charge for the users, because a sentinel can start again within its process.
+    public synchronized void close() {
+        heap.release(heap.usedBytes());
+    }
+
     /// An estimate of the heap that all users take.
     long bytes() {
         return heap.usedBytes();

@@ -156,6 +156,7 @@ public final class UserAccounts implements AutoCloseable {
     @Override
     public void close() {
         audit.close();
+        users.close();
     }
 
     /// Applies `requirepass`. Its former value cannot undo that, because ACL rules may have set other passwords.
