@@ -307,7 +307,7 @@ public final class FunctionCommands implements Family {
 
     private FunctionLibrary loadNow(Call call, Slice source) {
         if (call.isFromServer()) {
-            AcceptedLibraryQuota.requireRoom(Math.min(source.length(), ACCEPTED_TEXT_BYTES_MAX));
+            AcceptedCodeQuota.requireRoom(Math.min(source.length(), ACCEPTED_TEXT_BYTES_MAX));
         }
         var text = LuaString.wrap(ScriptQuota.copy(call, source, textBytesMax(call)));
         if (call.data().isLoading()) {

@@ -165,7 +165,7 @@ final class LibraryLoader {
 
     private FunctionLibrary load(LuaString text, ScriptEngine engine, long memoryMax) {
         if (isAccepted) {
-            AcceptedLibraryQuota.requireRoom(text.length());
+            AcceptedCodeQuota.requireRoom(text.length());
         }
         int bodyStart = firstLineEnd(text);
         var name = nameIn(text, bodyStart);
@@ -176,7 +176,7 @@ final class LibraryLoader {
             throw CommandException.error("Error compiling function: " + error.text());
         }
         var run = engine.loadingRun(memoryMax, new HostFunction(this::register));
-        var accepted = new AcceptedLibraryQuota();
+        var accepted = new AcceptedCodeQuota();
         if (isAccepted) {
             run.limitBy(accepted, 0);
         } else {

@@ -16,7 +16,7 @@ import io.redpoll.proto.process.MemoryCeiling;
 
 /// The heap that one thread's script uses while it is compiled or runs. A small script is not charged.
 final class ScriptQuota implements MemoryQuota {
-    private static final int FREE_BYTES = 256 << 10;
+    static final int FREE_BYTES = 256 << 10;
 
     /// The pause after a refusal, as a multiple of the time that the check took.
     private static final int PAUSE_FACTOR = 8;
@@ -51,7 +51,7 @@ final class ScriptQuota implements MemoryQuota {
     /// @throws CommandException if the heap has no room for that
     static LuaCode compile(LuaString source, String name, boolean wasAccepted) throws LuaSyntaxError {
         if (wasAccepted) {
-            return AcceptedLibraryQuota.compile(source, name);
+            return AcceptedCodeQuota.compile(source, name);
         }
         var quota = new ScriptQuota();
         long expectedBytes = LuaCode.bytesToCompile(source);

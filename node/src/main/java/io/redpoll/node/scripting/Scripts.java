@@ -105,13 +105,19 @@ public final class Scripts implements AutoCloseable {
 
     private void run(
             Call call, String name, ScriptCalls calls, ScriptHistory history, Body body, ScriptCalls.Bounds bounds) {
+        var accepted = call.isFromServer() ? new AcceptedCodeQuota() : null;
+        if (accepted != null && ScriptArguments.bytes(call) > ScriptQuota.FREE_BYTES) {
+            AcceptedCodeQuota.requireRoom(ScriptArguments.bytes(call));
+        }
         var engine = engines.get();
         var run = body.begin(engine);
         boolean holdsEverything = bounds.everywhere() || call.session().isQueueing(); // as a transaction with a script
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsEverything);
         run.attach(script);
-        if (!call.isFromServer()) {
+        if (accepted == null) {
             engine.quota.begin(run);
+        } else {
+            run.limitBy(accepted, ScriptQuota.FREE_BYTES);
         }
         engine.running.begin(script);
         if (call.session().isOffloaded()) {
@@ -139,6 +145,9 @@ public final class Scripts implements AutoCloseable {
             body.end(run);
             engine.running.end();
             engine.end();
+            if (accepted != null) {
+                accepted.end();
+            }
             script.end();
             if (whole) {
                 history.ended(calls.staysWithinKeys(), calls.elapsedNs());

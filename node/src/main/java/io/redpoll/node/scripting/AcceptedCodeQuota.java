@@ -12,9 +12,9 @@ import io.redpoll.proto.process.MeasuredHeap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// The heap for loading a library that a master or an earlier run has accepted: as much as is really free,
+/// The heap for a library or a script that a master or an earlier run has accepted: as much as is really free,
 /// whatever the limits for clients are. Used by one thread.
-final class AcceptedLibraryQuota implements MemoryQuota {
+final class AcceptedCodeQuota implements MemoryQuota {
     /// The wait for other commands is limited, because they may need the locks that this thread holds.
     private static final int RETRIES = 20;
 
@@ -32,7 +32,7 @@ final class AcceptedLibraryQuota implements MemoryQuota {
     ///
     /// @throws CommandException if the heap is full
     static LuaCode compile(LuaString source, String name) throws LuaSyntaxError {
-        var quota = new AcceptedLibraryQuota();
+        var quota = new AcceptedCodeQuota();
         long tokenBytes = COPIES_OF_A_TOKEN * source.length();
         try {
             return LuaCode.compile(source, name, (bytes, newBytes) -> {
@@ -45,11 +45,11 @@ final class AcceptedLibraryQuota implements MemoryQuota {
         }
     }
 
-    /// Checks that the heap has room for a copy of a text.
+    /// Checks that the heap has room for a copy of a text or of arguments.
     ///
     /// @throws CommandException if it is full
-    static void requireRoom(int bytes) {
-        var quota = new AcceptedLibraryQuota();
+    static void requireRoom(long bytes) {
+        var quota = new AcceptedCodeQuota();
         boolean fits = quota.tryResize(bytes, bytes, 0);
         quota.end();
         if (!fits) {
