@@ -320,7 +320,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private void runAlone(Command command) {
         requireArity(command);
         var handler = command.prepare(call); // without locks, so that a slow library delays no reader
-        if (command.hasOneKey() && call.count() > command.firstKey) {
+        if (command.looksElsewhere) {
+            held.holdAll();
+        } else if (command.hasOneKey() && call.count() > command.firstKey) {
             held.hold(call.at(command.firstKey).slot());
         } else if (command.hasKeys()) {
             held.begin();
@@ -388,7 +390,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             for (int k = 0; k < positions.count(); k++) {
                 held.add(call.at(positions.at(k)).slot());
             }
-            everything |= !command.hasKeys() && command.isWrite;
+            everything |= command.looksElsewhere || (!command.hasKeys() && command.isWrite);
         }
         return everything;
     }
