@@ -471,7 +471,7 @@ public final class AofWriter implements AutoCloseable {
         while (frame < limit) {
             // A rewrite sets `pending` before any record after its cut is appended, so this check cannot miss the cut.
             var cut = pending;
-            if (cut != null && cut.offset() == position) {
+            if (cut != null && cut.offset() == position && cut.generation() == generation) {
                 flush();
                 rotate(cut);
             }
