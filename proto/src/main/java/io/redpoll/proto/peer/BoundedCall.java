@@ -48,7 +48,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// From this size on, gRPC reports when it has sent a reply of a stream. [UnsentFrames] charges smaller ones.
     private static final int LARGE_REPLY_BYTES = 32 << 10;
 
-    /// How long a request or a reply waits for others to release their memory.
+    /// How long a call waits for others to release their memory.
     private static final int WAIT_MS_MAX = 1_000;
 
     private static final int RETRY_MS = 10;
@@ -88,6 +88,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     public void onMessage(InputStream encoded) {
         // gRPC keeps a single request until the call ends, and a master keeps the first message of a replica.
         boolean isKept = method.getType().clientSendsOneMessage() || (isFirst && isReplication);
+        if (isFirst && !method.getType().clientSendsOneMessage()) {
+            requireRoomForReply();
+        }
         isFirst = false;
         long before = requestBytes;
         try {
@@ -156,9 +159,26 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         }
     }
 
+    /// Ends the call unless evicted connections are closed soon. Otherwise many threads would make replies faster than
+    /// the event loops free them. The wait comes before the service runs, because a reply may take much heap.
+    private void requireRoomForReply() {
+        for (int waitedMs = 0; Thread.currentThread().isVirtual() && usage.mustWaitForRoom(); waitedMs += RETRY_MS) {
+            if (waitedMs >= WAIT_MS_MAX) {
+                isRefused = true;
+                replies.end(
+                        Status.RESOURCE_EXHAUSTED.withDescription("there is no memory for a reply"), new Metadata());
+                return;
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
+        }
+    }
+
     @Override
     public void onHalfClose() {
         try {
+            if (method.getType().clientSendsOneMessage()) {
+                requireRoomForReply();
+            }
             if (!isRefused) {
                 service.onHalfClose();
             }
@@ -242,7 +262,6 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             int bytesMin = method.getType().serverSendsOneMessage() ? PREPAID_BYTES : LARGE_REPLY_BYTES;
             if (bytes >= bytesMin && replyBytes.getAndAdd(bytes) >= 0) {
                 usage.charge(0, bytes);
-                awaitRoom();
                 if (usage.isClosed()) {
                     return;
                 }
@@ -255,14 +274,6 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
                 if (!hasEnded) {
                     super.sendMessage(reply);
                 }
-            }
-        }
-
-        /// Otherwise many threads would fill buffers faster than the event loops close connections.
-        private void awaitRoom() {
-            int waitMsMax = Thread.currentThread().isVirtual() ? WAIT_MS_MAX : 0;
-            for (int waitedMs = 0; waitedMs < waitMsMax && usage.mustWaitForRoom(); waitedMs += RETRY_MS) {
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
             }
         }
 

@@ -56,6 +56,9 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// gRPC may queue a task for each frame, and these tasks are not charged.
     static final int FRAMES_AT_ONCE_MAX = 32;
 
+    /// One turn of a connection could otherwise have over 100,000 frames, and delay the others for 20 ms.
+    static final int CLIENT_FRAMES_AT_ONCE_MAX = 1_024;
+
     /// The tasks of a peer's new calls keep these calls alive, also if the connection is closed to make room.
     static final int CALLS_AT_ONCE_MAX = 4;
 
@@ -70,7 +73,7 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private final PeerMemory.Usage usage;
     private final boolean isPeerServer;
-    private final boolean yieldsToTasks;
+    private final int framesAtOnceMax;
     private final InboundStreams streams;
 
     /// How many bytes the frames that gRPC holds lack to reach the average.
@@ -101,13 +104,13 @@ final class InboundFrames extends ChannelDuplexHandler {
     private long queuedNativeBytes;
 
     InboundFrames(PeerMemory.Usage usage) {
-        this(usage, false, false);
+        this(usage, false, CLIENT_FRAMES_AT_ONCE_MAX);
     }
 
-    private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer, boolean yieldsToTasks) {
+    private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer, int framesAtOnceMax) {
         this.usage = usage;
         this.isPeerServer = isPeerServer;
-        this.yieldsToTasks = yieldsToTasks;
+        this.framesAtOnceMax = framesAtOnceMax;
         this.streams = new InboundStreams(usage, isPeerServer);
         this.hasPreface = isPeerServer;
     }
@@ -117,7 +120,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// @param yieldsToTasks whether the loop's tasks run after each [#FRAMES_AT_ONCE_MAX] frames. Frames that
     ///     wait for them are lost if the connection ends
     static InboundFrames fromServer(PeerMemory.Usage usage, boolean yieldsToTasks) {
-        return new InboundFrames(usage, true, yieldsToTasks);
+        return new InboundFrames(usage, true, yieldsToTasks ? FRAMES_AT_ONCE_MAX : Integer.MAX_VALUE);
     }
 
     @Override
@@ -164,7 +167,7 @@ final class InboundFrames extends ChannelDuplexHandler {
             if (unflushedWrites > UNCHARGED_WRITES_MAX) {
                 chargeQueues(context);
             }
-            framesSinceYield += yieldsToTasks ? 1 : 0;
+            framesSinceYield++;
             callsSinceYield += streams.lastId() == lastId ? 0 : 1;
             if (isYielding()) {
                 // With execute(), Netty would run these tasks for up to a second before any timer or socket.
@@ -219,7 +222,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     }
 
     private boolean isYielding() {
-        return framesSinceYield == FRAMES_AT_ONCE_MAX || callsSinceYield == CALLS_AT_ONCE_MAX;
+        return framesSinceYield == framesAtOnceMax || callsSinceYield == CALLS_AT_ONCE_MAX;
     }
 
     private void beginTurn() {

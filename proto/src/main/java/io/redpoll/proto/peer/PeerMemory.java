@@ -235,7 +235,7 @@ final class PeerMemory {
             }
         }
 
-        /// Whether a large reply must wait, because the room that was made for it is not free yet.
+        /// Whether new replies must wait, because the room that was made for them is not free yet.
         boolean mustWaitForRoom() {
             return !isClosed && closingBytes.get() > NATIVE_BYTES_MIN;
         }

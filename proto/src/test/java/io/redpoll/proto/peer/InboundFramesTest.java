@@ -130,6 +130,22 @@ class InboundFramesTest {
     }
 
     @Test
+    void floodOfAClientsEmptyFramesIsReadInTurns() {
+        var usage = new PeerMemory(8 << 20).open(true, () -> {});
+        var channel = new EmbeddedChannel(new InboundFrames(usage), new TaskForEachFrame());
+        var received = Unpooled.buffer().writeBytes(PREFACE.getBytes(US_ASCII));
+        for (int i = 0; i < 5 * InboundFrames.CLIENT_FRAMES_AT_ONCE_MAX; i++) {
+            received.writeBytes(frame(DATA, 0, 1, new byte[0]));
+        }
+
+        receive(channel, received);
+
+        assertEquals(InboundFrames.CLIENT_FRAMES_AT_ONCE_MAX, queuedTasksMax);
+        channel.finishAndReleaseAll();
+        usage.close();
+    }
+
+    @Test
     void repliesToFramesAreChargedBeforeTheTurnEnds() {
         var usage = new PeerMemory(512 << 10).open(true, () -> {});
         var replying = new SimpleChannelInboundHandler<ByteBuf>() {
