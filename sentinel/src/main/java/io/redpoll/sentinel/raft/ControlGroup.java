@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -66,6 +67,9 @@ public final class ControlGroup implements AutoCloseable {
     /// Commits hold the read lock and a move holds the write lock, so that no change goes to a group that this sentinel
     /// is leaving.
     private final ReentrantReadWriteLock moving = new ReentrantReadWriteLock();
+
+    /// A removal keeps threads and calls for up to 30 s, also after its caller has left.
+    private final ReentrantLock removing = new ReentrantLock();
 
     /// One permit for each byte of heap that the replies to proposals take. Each has the whole map.
     private final Semaphore mapCopies = new Semaphore(MAP_COPIES_BYTES_MAX, true);
@@ -358,8 +362,20 @@ public final class ControlGroup implements AutoCloseable {
     /// Removes all members except `kept`, which must include this sentinel. This sentinel first tries to become the
     /// leader, because removing the current leader would cause an election.
     ///
-    /// @throws IOException if some of the kept members are not in the group, or if the group did not agree
+    /// @throws IOException if some of the kept members are not in the group, if the group did not agree, or if
+    ///     another call is in progress
     public void keepOnly(List<Member> kept) throws IOException {
+        if (!removing.tryLock()) {
+            throw new IOException("another removal of members is in progress");
+        }
+        try {
+            removeAllBut(kept);
+        } finally {
+            removing.unlock();
+        }
+    }
+
+    private void removeAllBut(List<Member> kept) throws IOException {
         var existing = peers();
         var next =
                 existing.stream().filter(peer -> kept.contains(peer.member())).toList();

@@ -16,6 +16,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -59,6 +60,10 @@ final class GroupClient implements AutoCloseable {
 
     /// Ratis gives up a change whose new members are gone only if it gets no entry for an election timeout.
     private static final long EMPTY_ENTRY_PERIOD_MS_MAX = 8_000;
+
+    /// One permit for each open attempt of a request besides its first. Each has a thread and a call, for which
+    /// the caller is not charged.
+    private static final Semaphore FURTHER_ATTEMPTS = new Semaphore((int) (StateLimits.PROCESS.heapBytes() >> 15));
 
     private final ClientId id = ClientId.randomId();
     private final RaftTransport transport;
@@ -156,6 +161,7 @@ final class GroupClient implements AutoCloseable {
         private @Nullable RaftPeerId suggested;
 
         private int turn;
+        private int permits;
 
         Attempts(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> request) {
             this.members = members;
@@ -210,6 +216,12 @@ final class GroupClient implements AutoCloseable {
 
         /// Returns null if there is no decision yet.
         private @Nullable RaftClientReply ask(RaftPeerId member) throws IOException {
+            if (open.size() > permits && !open.containsKey(member)) {
+                if (!FURTHER_ATTEMPTS.tryAcquire()) {
+                    throw new IOException("too many requests wait for sentinels that do not answer");
+                }
+                permits++;
+            }
             var call = open.computeIfAbsent(
                     member,
                     _ -> start(context.wrap(
@@ -269,6 +281,7 @@ final class GroupClient implements AutoCloseable {
         @Override
         public void close() throws IOException {
             context.close();
+            FURTHER_ATTEMPTS.release(permits);
             while (Context.current().isCancelled()
                     && !isClosed
                     && !open.values().stream().allMatch(Future::isDone)) {
