@@ -125,9 +125,7 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
     private <T> Map<Member, T> ask(Function<Member, Optional<T>> question) {
         var asked = new HashMap<Member, CompletableFuture<Optional<T>>>();
         for (var other : others) {
-            var answer = new CompletableFuture<Optional<T>>();
-            asked.put(other, answer);
-            Thread.ofVirtual().start(() -> answer.complete(question.apply(other)));
+            asked.put(other, CompletableFuture.supplyAsync(() -> question.apply(other), Thread::startVirtualThread));
         }
         var answers = new HashMap<Member, T>();
         asked.forEach((member, answer) -> answer.join().ifPresent(reply -> answers.put(member, reply)));

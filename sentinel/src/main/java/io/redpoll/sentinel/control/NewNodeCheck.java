@@ -54,9 +54,7 @@ final class NewNodeCheck {
     private Optional<String> inspect(List<NodeEntry> nodes) {
         var answers = new ArrayList<CompletableFuture<Optional<String>>>();
         for (var node : nodes) {
-            var answer = new CompletableFuture<Optional<String>>();
-            Thread.ofVirtual().start(() -> answer.complete(inspect(node)));
-            answers.add(answer);
+            answers.add(CompletableFuture.supplyAsync(() -> inspect(node), Thread::startVirtualThread));
         }
         answers.forEach(CompletableFuture::join); // no request may outlive its permit
         return answers.stream()
