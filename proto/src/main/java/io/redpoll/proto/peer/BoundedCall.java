@@ -53,6 +53,8 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     private static final int RETRY_MS = 10;
 
+    private static final Status NO_ROOM = Status.RESOURCE_EXHAUSTED.withDescription("there is no memory for a reply");
+
     private static final Logger LOG = Logger.getLogger(BoundedCall.class.getName());
 
     private final PeerConnection connection = PeerConnection.current();
@@ -165,8 +167,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         for (int waitedMs = 0; Thread.currentThread().isVirtual() && usage.mustWaitForRoom(); waitedMs += RETRY_MS) {
             if (waitedMs >= WAIT_MS_MAX) {
                 isRefused = true;
-                replies.end(
-                        Status.RESOURCE_EXHAUSTED.withDescription("there is no memory for a reply"), new Metadata());
+                replies.end(NO_ROOM, new Metadata());
                 return;
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
@@ -260,6 +261,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
             // UnsentFrames charges a reply, too, but only when the event loop gets to it.
             int bytesMin = method.getType().serverSendsOneMessage() ? PREPAID_BYTES : LARGE_REPLY_BYTES;
+            if (bytes >= bytesMin && usage.refusesReplies()) {
+                end(NO_ROOM, new Metadata());
+                return;
+            }
             if (bytes >= bytesMin && replyBytes.getAndAdd(bytes) >= 0) {
                 usage.charge(0, bytes);
                 if (usage.isClosed()) {

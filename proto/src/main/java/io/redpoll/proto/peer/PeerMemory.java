@@ -240,6 +240,11 @@ final class PeerMemory {
             return !isClosed && closingBytes.get() > NATIVE_BYTES_MIN;
         }
 
+        /// Whether so much is not free yet that even a reply that is ready must be dropped.
+        boolean refusesReplies() {
+            return closingBytes.get() > NATIVE_BYTES_MIN + bytesMax();
+        }
+
         void evict() {
             beginClosing();
             disconnect.run();

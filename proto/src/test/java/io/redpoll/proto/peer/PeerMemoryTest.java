@@ -96,9 +96,11 @@ class PeerMemoryTest {
 
         evicted.charge(0, 5 << 20);
         assertTrue(other.mustWaitForRoom());
+        assertTrue(other.refusesReplies());
 
         evicted.close();
         assertFalse(other.mustWaitForRoom());
+        assertFalse(other.refusesReplies());
     }
 
     @Test
