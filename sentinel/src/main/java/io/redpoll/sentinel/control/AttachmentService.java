@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.control;
 
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -74,10 +75,13 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
         var self = group.selfAsPeer();
         boolean isAnswered = false;
         for (var other : request.getGroupList()) {
+            if (Context.current().isCancelled()) {
+                return false;
+            }
             var member = Peer.of(other).member();
             try {
-                var peers = channels.peer(member.host(), member.port(), ANSWER_MS_MAX)
-                        .group(GroupRequest.getDefaultInstance())
+                var peers = channels.askForGroup(
+                                member.host(), member.port(), GroupRequest.getDefaultInstance(), ANSWER_MS_MAX)
                         .getPeersList();
                 isAnswered |= !peers.isEmpty();
                 if (peers.stream().anyMatch(peer -> peer.getId().equals(self.id()))) {
