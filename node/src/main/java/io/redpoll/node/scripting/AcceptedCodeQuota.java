@@ -45,10 +45,10 @@ final class AcceptedCodeQuota implements MemoryQuota {
         }
     }
 
-    /// Checks that the heap has room for a copy of a text or of arguments.
+    /// Checks that the heap has room for a copy of a text.
     ///
     /// @throws CommandException if it is full
-    static void requireRoom(long bytes) {
+    static void requireRoom(int bytes) {
         var quota = new AcceptedCodeQuota();
         boolean fits = quota.tryResize(bytes, bytes, 0);
         quota.end();

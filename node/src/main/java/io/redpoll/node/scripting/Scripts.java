@@ -105,19 +105,20 @@ public final class Scripts implements AutoCloseable {
 
     private void run(
             Call call, String name, ScriptCalls calls, ScriptHistory history, Body body, ScriptCalls.Bounds bounds) {
-        var accepted = call.isFromServer() ? new AcceptedCodeQuota() : null;
-        if (accepted != null && ScriptArguments.bytes(call) > ScriptQuota.FREE_BYTES) {
-            AcceptedCodeQuota.requireRoom(ScriptArguments.bytes(call));
+        // A load would skip a refused script, and has no clients that take its heap.
+        var accepted = call.isFromServer() && !call.data().isLoading() ? new AcceptedCodeQuota() : null;
+        if (accepted != null) {
+            call.data().requireReplicaHeap(ScriptArguments.bytes(call));
         }
         var engine = engines.get();
         var run = body.begin(engine);
         boolean holdsEverything = bounds.everywhere() || call.session().isQueueing(); // as a transaction with a script
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsEverything);
         run.attach(script);
-        if (accepted == null) {
-            engine.quota.begin(run);
-        } else {
+        if (accepted != null) {
             run.limitBy(accepted, ScriptQuota.FREE_BYTES);
+        } else if (!call.isFromServer()) {
+            engine.quota.begin(run);
         }
         engine.running.begin(script);
         if (call.session().isOffloaded()) {
@@ -145,12 +146,15 @@ public final class Scripts implements AutoCloseable {
             body.end(run);
             engine.running.end();
             engine.end();
-            if (accepted != null) {
-                accepted.end();
-            }
             script.end();
             if (whole) {
                 history.ended(calls.staysWithinKeys(), calls.elapsedNs());
+            }
+            if (accepted != null) {
+                accepted.end();
+                if (accepted.hasRefused()) { // the script may have caught that error
+                    call.data().refuseIfReplicating();
+                }
             }
         }
     }
