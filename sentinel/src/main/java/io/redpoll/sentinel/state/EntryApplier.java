@@ -397,7 +397,7 @@ final class EntryApplier {
 
     private void cancelRemoval(CancelRemoval cancel) {
         var shard = requireShard(cancel.getShard());
-        if (cancel.getNodeIdsList().stream().noneMatch(new VoterChange(shard)::isMember)) {
+        if (!new VoterChange(shard).hasAnyOf(cancel.getNodeIdsList())) {
             throw new ChangeRefusedException("the nodes have left " + shard.getName());
         }
         new VoterChange(shard).cancel(cancel.getNodeIdsList());

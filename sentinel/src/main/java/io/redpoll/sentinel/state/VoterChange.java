@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 /// epoch and the version are still the same, and makes each change that keeps the invariant. An election is committed
 /// only under the version by which its votes were counted.
 record VoterChange(ShardEntry.Builder shard) {
-    boolean isMember(String node) {
-        return nodes(shard).contains(node);
+    boolean hasAnyOf(List<String> ids) {
+        return ids.stream().anyMatch(nodes(shard)::contains);
     }
 
     /// Whether a replica is a voter in strict mode, which can leave only in two steps.
@@ -72,7 +72,8 @@ record VoterChange(ShardEntry.Builder shard) {
     }
 
     void cancel(Collection<String> voters) {
-        keepLeaving(mark -> !voters.contains(mark.getNodeId()));
+        var cancelled = new HashSet<>(voters);
+        keepLeaving(mark -> !cancelled.contains(mark.getNodeId()));
     }
 
     private void keepLeaving(Predicate<LeavingVoter> rule) {
