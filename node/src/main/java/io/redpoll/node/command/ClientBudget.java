@@ -99,14 +99,17 @@ public final class ClientBudget {
             return buffersBeside(0);
         }
 
-        /// The limit for buffer memory: half of the machine's memory that is not used for data. In a container with a
-        /// memory limit, it is all memory that is set aside for buffers.
+        /// The limit for buffer memory: half of the machine's memory that is not used for data, and at most the
+        /// [MemoryCeiling]. In a container with a memory limit, it is all memory that is set aside for buffers.
         ///
         /// @param dataBytes `maxmemory`; 0 if it is not limited
         static long buffersBeside(long dataBytes) {
-            return LIMIT.bytes() > 0
-                    ? LIMIT.bufferBytes()
-                    : Math.max(BUFFER_BYTES_LEAST, (MACHINE_BYTES - dataBytes) / 2);
+            if (LIMIT.bytes() > 0) {
+                return LIMIT.bufferBytes();
+            }
+            long ofMachine = Math.max(BUFFER_BYTES_LEAST, (MACHINE_BYTES - dataBytes) / 2);
+            long ceiling = MemoryCeiling.PROCESS.bytes();
+            return ceiling == 0 ? ofMachine : Math.min(ofMachine, ceiling);
         }
     }
 

@@ -85,6 +85,20 @@ class MemoryAttacksTest {
     }
 
     @Test
+    void subscribersThatFillTheProcessAndDoNotRead() throws IOException {
+        int subscribers = 200;
+        for (int i = 0; i < subscribers; i++) {
+            connect().ask("SUBSCRIBE " + i);
+        }
+
+        attacker.ask("SETRANGE message 999999 x");
+        for (int i = 0; i < 12 * subscribers; i++) {
+            attacker.ask(
+                    "EVAL \"redis.call('PUBLISH', ARGV[1], redis.call('GET', KEYS[1]))\" 1 message " + i % subscribers);
+        }
+    }
+
+    @Test
     void largeEntryForManyBlockedClients() throws IOException {
         // This leaves the buffers their lowest limit, and puts the ceiling out of reach.
         assertEquals("+OK", attacker.ask("CONFIG SET maxmemory 1000000gb"));
