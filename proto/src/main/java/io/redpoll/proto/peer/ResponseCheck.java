@@ -97,10 +97,11 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
         return values.size() == 1 && value.contentEquals(values.getFirst());
     }
 
+    /// A response ends with trailers. Otherwise gRPC would fail the call, but leave its stream open.
     @Override
     public int onDataRead(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean isLast)
             throws Http2Exception {
-        require(connection.stream(id).getProperty(answered) != null);
+        require(!isLast && connection.stream(id).getProperty(answered) != null);
         return super.onDataRead(context, id, data, padding, isLast);
     }
 

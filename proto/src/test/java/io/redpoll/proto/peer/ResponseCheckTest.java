@@ -63,6 +63,17 @@ class ResponseCheckTest {
     }
 
     @Test
+    void responseThatEndsWithoutTrailersEndsTheConnection() throws Exception {
+        var response = new ByteArrayOutputStream();
+        response.writeBytes(frame(HEADERS, END_HEADERS, STREAM, literals(GRPC)));
+        response.writeBytes(frame(DATA, END_STREAM, STREAM, new byte[0]));
+
+        var failure = failureAtServerThatWaitsForClose(PeerChannels.anonymous(), response.toByteArray());
+
+        assertEquals("its response is not gRPC", PeerErrors.reason(failure));
+    }
+
+    @Test
     void channelsWithoutMemoryLimitsAreCheckedToo() throws Exception {
         assertRefused(PeerChannels.anonymous().unbounded(), ":status=404");
     }
