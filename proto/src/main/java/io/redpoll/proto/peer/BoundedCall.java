@@ -163,6 +163,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     /// Ends the call unless evicted connections are closed soon. Otherwise many threads would make replies faster than
     /// the event loops free them. The wait comes before the service runs, because a reply may take much heap.
+    /// If the peer has left, the service does not run, so that its queued calls cause no more work.
     private void requireRoomForReply() {
         for (int waitedMs = 0; Thread.currentThread().isVirtual() && usage.mustWaitForRoom(); waitedMs += RETRY_MS) {
             if (waitedMs >= WAIT_MS_MAX) {
@@ -172,6 +173,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
         }
+        isRefused |= usage.isClosed();
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.StateListener;
 import io.redpoll.sentinel.state.ControlState;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -114,10 +115,13 @@ final class UnknownNodes implements StateListener {
     /// The connected nodes that are not in the cluster map. May briefly include nodes that have already stopped.
     List<NodeEntry> outsideMap() {
         var state = group.state();
-        return announced.values().stream()
-                .filter(node -> state.node(node.getId()).isEmpty())
-                .distinct()
-                .toList();
+        var byId = new HashMap<String, NodeEntry>(); // a set of entries would be slow for equal hash codes
+        for (var node : announced.values()) {
+            if (state.node(node.getId()).isEmpty()) {
+                byId.put(node.getId(), node);
+            }
+        }
+        return List.copyOf(byId.values());
     }
 
     /// Whether the state machine would accept the node.
