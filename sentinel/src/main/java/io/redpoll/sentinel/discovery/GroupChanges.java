@@ -108,6 +108,9 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
             group.changeMembers(leader.peers(), next);
         }
         join();
+        if (group.isUnknownToLeader()) {
+            throw new IOException("its log does not list this sentinel");
+        }
     }
 
     /// The members whose place this sentinel takes: those with its address or id, or else one that is down. Otherwise
