@@ -16,8 +16,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Restores the cluster map from the nodes, after all sentinels have lost their disks.
 ///
-/// Begins when a node connects and sends its map. All nodes in that map are then asked for their own maps. The newest
-/// map is adopted if a majority of the nodes has it; otherwise an operator must decide (`cluster-cli adopt`). Safe for
-/// any thread.
+/// Begins when a node connects and sends its map. Such nodes take turns, so that an outdated one blocks nothing: all
+/// nodes in its map are asked for their own maps. The newest map is adopted if a majority of the nodes has it;
+/// otherwise an operator must decide (`cluster-cli adopt`). Safe for any thread.
 final class ClusterMapRecovery {
     private static final int ANSWER_MS_MAX = 1_000;
     private static final long RETRY_MS = 1_000;
@@ -37,8 +37,8 @@ final class ClusterMapRecovery {
     private final RpcChannels channels;
     private final Events events;
 
-    /// Connections of nodes that have sent their map.
-    private final Set<Object> offering = ConcurrentHashMap.newKeySet();
+    /// The nodes that have sent their map, by connection. The maps are too large to keep.
+    private final Map<Object, NodeEntry> offering = new ConcurrentHashMap<>();
 
     private final AtomicBoolean isRunning = new AtomicBoolean();
     private volatile String lastWarning = "";
@@ -49,7 +49,7 @@ final class ClusterMapRecovery {
         this.events = events;
     }
 
-    void offered(Object connection, ClusterMap map) {
+    void offered(Object connection, NodeEntry node, ClusterMap map) {
         if (!isNeeded()) {
             return;
         }
@@ -57,9 +57,13 @@ final class ClusterMapRecovery {
             warn("the heap of this sentinel is too small for so many nodes");
             return;
         }
-        offering.add(connection);
-        if (isRunning.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("adoption").start(() -> run(map));
+        offering.put(connection, node);
+        runSoon();
+    }
+
+    private void runSoon() {
+        if (isNeeded() && !offering.isEmpty() && isRunning.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("adoption").start(this::run);
         }
     }
 
@@ -71,20 +75,25 @@ final class ClusterMapRecovery {
         return group.state().map().getNodesCount() == 0;
     }
 
-    private void run(ClusterMap first) {
+    private void run() {
         try {
-            while (isNeeded() && !offering.isEmpty()) {
-                tryOnce(first);
-                if (isNeeded()) {
-                    Thread.sleep(RETRY_MS);
+            for (var node : offering.values()) {
+                if (!isNeeded() || group.isClosed()) {
+                    return;
                 }
+                var map = mapOf(node);
+                map.ifPresent(this::tryOnce);
+                if (map.isEmpty() && lastWarning.isEmpty()) {
+                    warn("the node at " + node.getHost() + ":" + node.getPeerPort() + " does not answer");
+                }
+                Thread.sleep(RETRY_MS);
             }
         } catch (InterruptedException end) {
-            // The process is shutting down.
+            return; // the process is shutting down
         } finally {
-            offering.clear();
             isRunning.set(false);
         }
+        runSoon();
     }
 
     private void tryOnce(ClusterMap first) {
@@ -155,7 +164,9 @@ final class ClusterMapRecovery {
         try {
             var status = channels.clusterNode(node, ANSWER_MS_MAX)
                     .status(StatusRequest.newBuilder().setWithMap(true).build());
-            return status.getNodeId().equals(node.getId()) ? Optional.of(status.getMap()) : Optional.empty();
+            boolean isUsable = status.getNodeId().equals(node.getId())
+                    && status.getMap().getNodesCount() <= StateLimits.PROCESS.nodesMax();
+            return isUsable ? Optional.of(status.getMap()) : Optional.empty();
         } catch (StatusRuntimeException unanswered) {
             return Optional.empty();
         }

@@ -105,7 +105,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                 unknown.announced(watcher, announcement.getNode());
                 watcher.announced(announcement);
                 if (announcement.hasMap()) {
-                    adoption.offered(watcher, announcement.getMap());
+                    adoption.offered(watcher, announcement.getNode(), announcement.getMap());
                 }
                 locateSoon(announcement.getNode());
             }
