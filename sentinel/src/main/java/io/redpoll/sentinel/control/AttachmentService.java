@@ -20,6 +20,7 @@ import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,10 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
 
     private final ControlGroup group;
     private final RpcChannels channels;
+
+    /// Held while a call asks other sentinels, because each question has a connection of its own.
+    private final ReentrantLock asking = new ReentrantLock();
+
     private volatile @Nullable Function<ReleaseRequest, Member> onRelease;
 
     public AttachmentService(ControlGroup group, RpcChannels channels) {
@@ -70,8 +75,19 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
         return state.map().getNodesCount() > 0 || !state.shards().isEmpty();
     }
 
-    /// Whether the other members report that this sentinel was removed from the group.
+    /// Whether the other members report that this sentinel was removed from the group. False while another call asks.
     private boolean isRemoved(ReleaseRequest request) {
+        if (!asking.tryLock()) {
+            return false;
+        }
+        try {
+            return isReportedRemoved(request);
+        } finally {
+            asking.unlock();
+        }
+    }
+
+    private boolean isReportedRemoved(ReleaseRequest request) {
         var self = group.selfAsPeer();
         boolean isAnswered = false;
         for (var other : request.getGroupList()) {

@@ -40,6 +40,8 @@ public record GroupView(GroupReply reply) {
         if (reply.getPeersCount() > StateLimits.SENTINELS_MAX
                 || hasRepeatedId(reply)
                 || ParsedSize.of(kept.build()) > PARSED_BYTES_MAX
+                || (reply.hasSelf() && !Peer.of(reply.getSelf()).isValid())
+                || (reply.hasLeader() && !Peer.of(reply.getLeader()).isValid())
                 || !reply.getPeersList().stream().map(Peer::of).allMatch(Peer::isValid)) {
             throw Status.INTERNAL
                     .withDescription("its reply is too large or invalid")
