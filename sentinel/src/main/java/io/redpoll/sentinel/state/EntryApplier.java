@@ -30,6 +30,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -533,10 +534,14 @@ final class EntryApplier {
     }
 
     private void mark(MarkNode mark) {
-        Stream.concat(Stream.of(mark.getNodeId()), mark.getMoreNodeIdsList().stream())
-                .mapToInt(this::requireNode)
-                .forEach(index ->
-                        map.setNodes(index, map.getNodes(index).toBuilder().setFailing(mark.getFailing())));
+        var ids = new LinkedHashSet<>(List.of(mark.getNodeId()));
+        ids.addAll(mark.getMoreNodeIdsList());
+        for (int i = 0; i < map.getNodesCount(); i++) {
+            if (ids.remove(map.getNodes(i).getId())) {
+                map.setNodes(i, map.getNodes(i).toBuilder().setFailing(mark.getFailing()));
+            }
+        }
+        ids.forEach(this::requireNode);
     }
 
     private void locate(Locate locate) {
