@@ -8,9 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.cluster.MapChanges;
+import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Announcement;
 import io.redpoll.proto.rpc.AssignSlots;
 import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlGrpc;
 import io.redpoll.proto.rpc.ForgetNode;
 import io.redpoll.proto.rpc.HandOverGoal;
@@ -20,6 +22,7 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.proto.rpc.SlotRange;
+import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Rotates;
@@ -181,6 +184,29 @@ class ControlPlaneTest {
         sentinels.get(1).group().keepOnly(sentinels.members.subList(1, 3));
 
         Await.until("the node is forgotten", () -> control.newNodes().isEmpty());
+    }
+
+    @Test
+    void mapIsAdoptedAlthoughAnUnusableOneWasOfferedFirst() throws Exception {
+        var unreachable = FakeNode.entry(9, 1);
+        var updates = watch(Announcement.newBuilder().setNode(unreachable).setMap(mapOfOnly(unreachable)));
+        Await.until("the announcement is read", () -> !updates.isEmpty());
+        var node = sentinels.node(1, sentinels.nodePort);
+        node.map = mapOfOnly(node.entry());
+
+        watch(Announcement.newBuilder().setNode(node.entry()).setMap(node.map));
+
+        Await.until(
+                "its map is adopted",
+                () -> sentinels.any().group().state().node(node.id()).isPresent());
+    }
+
+    private static ClusterMap mapOfOnly(NodeEntry node) {
+        var meet = Proposal.newBuilder().setMeet(AddNode.newBuilder().setNode(node));
+        return ControlState.empty()
+                .apply(ControlEntry.newBuilder().setProposal(meet).build())
+                .state()
+                .map();
     }
 
     private static ClusterMap mapAfter(ClusterMap first, List<MapUpdate> updates) {

@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.AgreeRequest;
+import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.EndLeaseRequest;
 import io.redpoll.proto.rpc.FollowReply;
 import io.redpoll.proto.rpc.FollowRequest;
@@ -73,6 +74,9 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     volatile boolean isClusterEnabled = true;
     volatile boolean hasLeaseEnded;
     volatile String shardId = "";
+
+    /// The map that this node reports if it is asked for it.
+    volatile ClusterMap map = ClusterMap.getDefaultInstance();
 
     FakeNode(int number, int port) {
         entry = entry(number, port);
@@ -271,7 +275,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
 
     @Override
     public void status(StatusRequest request, StreamObserver<StatusReply> replies) {
-        reply(replies, status());
+        reply(replies, request.getWithMap() ? status().toBuilder().setMap(map).build() : status());
     }
 
     @Override
