@@ -228,7 +228,10 @@ public record StateLimits(long heapBytes) {
         if (growth.exceeds(nodesMax(), StateLimits::nodes)) {
             return heapTooSmall("more nodes");
         }
+        // A sentinel describes its group in one message, which has all masters and the members.
+        long mastersBytesMax = Math.min(serializedBytesMax, heapBytes / PARSED_BYTES_PER_BYTE) / 4 * 3;
         boolean isTooLarge = growth.exceeds(heapBytes / 6, withAnyMarks(StateLimits::bytesOf))
+                || growth.exceeds(mastersBytesMax, withAnyMarks(StateLimits::mastersBytes))
                 || growth.exceeds(heapBytes / 5, withAnyMarks(StateLimits::mapBytesOnNodes));
         return isTooLarge ? heapTooSmall("more data") : Optional.empty();
     }
@@ -249,6 +252,12 @@ public record StateLimits(long heapBytes) {
         shard.clearJoining().clearLeaving();
         shard.getReplicasList()
                 .forEach(id -> shard.addLeavingBuilder().setNodeId(id).setNextShardId(shard.getId()));
+    }
+
+    private static long mastersBytes(ControlSnapshot state) {
+        return state.getMonitoredList().stream()
+                .mapToLong(Monitored::getSerializedSize)
+                .sum();
     }
 
     private static long ownedSlots(ClusterMap map) {

@@ -15,6 +15,7 @@ import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.CreateCluster;
+import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.proto.rpc.Learn;
 import io.redpoll.proto.rpc.Locate;
 import io.redpoll.proto.rpc.Merge;
@@ -76,6 +77,20 @@ class StateLimitsTest {
 
         assertTrue(marked.getMonitored(0).getShard().getJoiningCount() > 0);
         assertTrue(marked.getSerializedSize() <= limits.stateBytesMax());
+    }
+
+    @Test
+    void mastersWithLongNamesStillFitTheReplyAboutTheGroup() {
+        var text = "€".repeat(500);
+        fill(i -> {
+            var entry = monitor(i);
+            entry.getMonitorBuilder().setName(i + text).setHost(text);
+            return entry;
+        });
+
+        var reply = GroupReply.newBuilder().addAllMonitored(state.snapshot().getMonitoredList());
+
+        assertTrue(reply.build().getSerializedSize() <= SMALL.messageBytesMax());
     }
 
     @Test
