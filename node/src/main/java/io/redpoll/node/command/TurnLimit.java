@@ -53,9 +53,11 @@ public final class TurnLimit {
         }
     }
 
-    /// Whether a command may be slow without leaving the event loop. EXEC can contain any command.
+    /// Whether a command may be slow without leaving the event loop. EXEC can contain any command. ROLE has the
+    /// flag of a fast command, but lists all replicas, or all masters of a sentinel.
     private static boolean staysOnLoop(Command command) {
-        return (!command.isAboutData() || command.group() == Group.TRANSACTIONS) && !command.has(Flag.FAST);
+        boolean isFast = command.has(Flag.FAST) && !command.name.equals("role");
+        return (!command.isAboutData() || command.group() == Group.TRANSACTIONS) && !isFast;
     }
 
     private synchronized void noteUsedUp() {
