@@ -85,7 +85,7 @@ public final class ControlGroup implements AutoCloseable {
     /// The members while this one is [suspended][#suspend()]; null otherwise.
     private volatile @Nullable List<Peer> suspendedIn;
 
-    /// Whether [#state()] is still that from before the last suspension or failed move.
+    /// Whether [#state()] is still that from before the last suspension.
     private volatile boolean isBehind;
 
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -273,15 +273,14 @@ public final class ControlGroup implements AutoCloseable {
         return groupChanges.tryAcquire();
     }
 
-    /// Runs a move. Until it is complete, [#state()] stays as it was, and commits of other threads wait. If it
-    /// fails half-way, [LogRecovery] shows the new log as soon as that has a leader.
+    /// Runs a move. Until it is complete, [#state()] stays as it was, and commits of other threads wait.
     public void move(Move move) throws IOException, InterruptedException {
         moving.writeLock().lockInterruptibly();
         try {
             move.run();
             shown.release();
+            isBehind = false;
         } finally {
-            isBehind = shown.isHeld();
             moving.writeLock().unlock();
         }
     }

@@ -66,10 +66,6 @@ final class ShownState {
         isHeld = true;
     }
 
-    synchronized boolean isHeld() {
-        return isHeld;
-    }
-
     /// Shows the state of the log again. To listeners, that looks like a snapshot from another sentinel.
     synchronized void release() {
         if (isHeld) {
