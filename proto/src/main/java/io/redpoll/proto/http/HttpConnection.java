@@ -1,5 +1,6 @@
 package io.redpoll.proto.http;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -40,6 +41,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     /// A header needs about 100 bytes of memory, however short it is.
     private static final int HEADERS_MAX = 100;
 
+    /// Netty copies the value of a header for each line that continues it.
+    private static final int LINES_MAX = 2 * HEADERS_MAX;
+
+    /// In a chunk of its own, one byte of a body comes with two lines, and may end a third.
+    private static final int LINES_PER_BODY_BYTE = 3;
+
     private final SocketChannel channel;
     private final InetAddress peer;
     private final HttpListener.Limits limits;
@@ -76,7 +83,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
                 .setMaxHeaderSize(HEADER_BYTES_MAX)
                 .setHeadersFactory(counting)
                 .setTrailersFactory(counting);
-        channel.pipeline().addLast(new HttpRequestDecoder(decoding), new HttpResponseEncoder(), this);
+        channel.pipeline().addLast(new LineLimit(), new HttpRequestDecoder(decoding), new HttpResponseEncoder(), this);
         startTimeout();
         channel.closeFuture().addListener(_ -> endIfDone());
     }
@@ -86,6 +93,23 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
             throw new TooLongHttpHeaderException("more than " + HEADERS_MAX + " headers");
         }
         DefaultHttpHeadersFactory.headersFactory().getNameValidator().validateName(name);
+    }
+
+    /// Gives the decoder one line at a time, and refuses a request with too many.
+    private final class LineLimit extends SimpleChannelInboundHandler<ByteBuf> {
+        private long lines;
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf received) {
+            while (isReading && received.isReadable()) {
+                int length = received.bytesBefore((byte) '\n') + 1;
+                if (length > 0 && ++lines > LINES_MAX + (long) LINES_PER_BODY_BYTE * bodyBytesMax) {
+                    refuse(new TooLongHttpHeaderException("too many lines"));
+                } else {
+                    context.fireChannelRead(received.readRetainedSlice(length > 0 ? length : received.readableBytes()));
+                }
+            }
+        }
     }
 
     InetAddress peer() {

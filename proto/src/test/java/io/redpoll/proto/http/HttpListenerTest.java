@@ -87,6 +87,7 @@ class HttpListenerTest {
         assertEquals(414, status(send("GET /" + "x".repeat(100))));
         assertEquals(431, status(send(UNFINISHED + "X: " + "x".repeat(16 << 10))));
         assertEquals(431, status(send(UNFINISHED + "a:\r\n".repeat(102))));
+        assertEquals(431, status(send(UNFINISHED + "a: b\r\n" + " c\r\n".repeat(300))));
         var chunked = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n";
         assertEquals(431, status(send(chunked + "0\r\n" + "a:\r\n".repeat(102))));
         assertEquals(413, status(send(chunked + "3\r\ndef\r\n0\r\n\r\n")));
