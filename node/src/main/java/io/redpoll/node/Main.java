@@ -1,5 +1,6 @@
 package io.redpoll.node;
 
+import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigFileException;
@@ -126,7 +127,8 @@ public final class Main {
         HeapCleaner.start();
         node.start();
         role.set(node::role);
-        acceptsAllData.set(() -> node.role() == RedisLogFormatter.REPLICA);
+        // The temporary result of a read looks like data, and must not raise its own limit.
+        acceptsAllData.set(() -> node.role() == RedisLogFormatter.REPLICA && !CommandMemory.isAnyLargeResultHeld());
         systemd.ready("Ready to accept connections");
     }
 

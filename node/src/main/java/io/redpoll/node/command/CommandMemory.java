@@ -248,4 +248,9 @@ public final class CommandMemory {
         unreservedBytes = 0;
         resultBytes = 0;
     }
+
+    /// Whether a running command of this process holds a large temporary result. Safe for any thread.
+    public static boolean isAnyLargeResultHeld() {
+        return LargeResults.OF_PROCESS.isAnyHeld();
+    }
 }

@@ -38,6 +38,10 @@ final class LargeResults {
         count.decrementAndGet();
     }
 
+    boolean isAnyHeld() {
+        return count.get() > 0;
+    }
+
     boolean mayGrow() {
         return clock.nowNs() - stoppedUntilNs >= 0;
     }
