@@ -100,6 +100,8 @@ public final class PeerServer implements AutoCloseable {
     @GuardedBy("this")
     private boolean isClosed;
 
+    private volatile boolean isServing;
+
     /// @param messageBytesMax the size limit for a message from a peer
     public PeerServer(int messageBytesMax) {
         this(messageBytesMax, new PeerMemory(HeapBudget.PEERS.bytesMax()));
@@ -164,13 +166,20 @@ public final class PeerServer implements AutoCloseable {
             return;
         }
         if (keepsLoop) {
-            Thread.startVirtualThread(() -> serve(channel));
+            serveSoon(channel);
             return;
         }
         EventLoop loop = loops.next();
-        channel.deregister()
-                .addListener(left ->
-                        loop.register(channel).addListener(moved -> Thread.startVirtualThread(() -> serve(channel))));
+        channel.deregister().addListener(left -> loop.register(channel).addListener(moved -> serveSoon(channel)));
+    }
+
+    /// Only the start of the server needs a thread. One that waits for a carrier keeps even a closed connection.
+    private void serveSoon(Channel channel) {
+        if (isServing) {
+            listener.accept(channel);
+        } else {
+            Thread.startVirtualThread(() -> serve(channel));
+        }
     }
 
     private synchronized void serve(Channel channel) {
@@ -180,6 +189,7 @@ public final class PeerServer implements AutoCloseable {
         }
         if (server == null) {
             server = start();
+            isServing = true;
         }
         listener.accept(channel);
     }
@@ -243,6 +253,7 @@ public final class PeerServer implements AutoCloseable {
     @Override
     public synchronized void close() {
         isClosed = true;
+        isServing = false;
         connections.values().forEach(PeerConnection::close);
         if (server != null) {
             try {
