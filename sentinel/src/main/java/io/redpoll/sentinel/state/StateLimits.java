@@ -128,13 +128,35 @@ public record StateLimits(long heapBytes) {
     public Optional<String> refusal(ControlState state, ControlEntry entry) {
         // A sentinel that joins has a vote already, so it must fit into a state that clients have filled.
         var limits = entry.hasJoin() ? new StateLimits(heapBytes + heapBytes / 16) : this;
-        return invalidField(entry).or(() -> {
+        return invalidField(entry).or(() -> excessOfEntry(entry)).or(() -> {
             var before = state.snapshot();
             var after = state.apply(entry).state().snapshot();
             return limits.excess(before, after, entry, SERIALIZED_BYTES_MAX)
                     .or(() -> refusalByNodes(after)
                             .filter(_ -> refusalByNodes(before).isEmpty()));
         });
+    }
+
+    /// Checked first, because applying an entry can take time that is quadratic in its size.
+    private Optional<String> excessOfEntry(ControlEntry entry) {
+        if (nodeEntries(entry) > nodesMax()) {
+            return heapTooSmall("more nodes");
+        }
+        var adopted = ControlSnapshot.newBuilder()
+                .setMap(entry.getProposal().getAdopt().getMap());
+        return excess(ControlSnapshot.getDefaultInstance(), adopted.build(), entry, SERIALIZED_BYTES_MAX);
+    }
+
+    private static long nodeEntries(Object value) {
+        return switch (value) {
+            case NodeEntry _ -> 1;
+            case Message message ->
+                message.getAllFields().values().stream()
+                        .flatMap(field -> values(field).stream())
+                        .mapToLong(StateLimits::nodeEntries)
+                        .sum();
+            default -> 0;
+        };
     }
 
     private static Optional<String> refusalByNodes(ControlSnapshot state) {

@@ -280,6 +280,22 @@ class StateLimitsTest {
                         state, ControlEntry.newBuilder().setProposal(adopt).build()));
     }
 
+    /// Applying the entry would drop the transfers, in quadratic time.
+    @Test
+    void mapWithRepeatedTransfersIsRefusedBeforeItIsApplied() {
+        var map = ClusterMap.newBuilder()
+                .addNodes(node(0))
+                .addShards(ShardEntry.newBuilder().setName("shard-1").setMaster(node(0).getId()));
+        map.addTransfersBuilder().setSource("a");
+        map.addTransfersBuilder().setSource("a");
+        var adopt = Proposal.newBuilder().setAdopt(AdoptMap.newBuilder().setMap(map));
+
+        assertEquals(
+                Optional.of("the state would contradict itself"),
+                SMALL.refusal(
+                        state, ControlEntry.newBuilder().setProposal(adopt).build()));
+    }
+
     @Test
     void nodeWithManyUnknownFieldsIsRefused() {
         var fields = UnknownFieldSet.newBuilder();
