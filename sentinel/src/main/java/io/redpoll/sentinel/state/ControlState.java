@@ -125,8 +125,13 @@ public final class ControlState {
 
     /// This state's entry for one of these masters; empty if it monitors none of them.
     public Optional<Monitored> firstMonitoredOf(List<Monitored> masters) {
+        var byName = new HashMap<String, Monitored>();
+        masters.forEach(other -> byName.putIfAbsent(other.getShard().getName(), other));
         return snapshot.getMonitoredList().stream()
-                .filter(own -> masters.stream().anyMatch(other -> StateMerge.isSame(own, other)))
+                .filter(own -> {
+                    var other = byName.get(own.getShard().getName());
+                    return other != null && StateMerge.isSame(own, other);
+                })
                 .findFirst();
     }
 

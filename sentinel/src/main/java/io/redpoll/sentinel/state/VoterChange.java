@@ -116,7 +116,7 @@ record VoterChange(ShardEntry.Builder shard) {
     /// Makes the leaving voters joining replicas, if the other voters have all acknowledged writes.
     private List<LeavingVoter> removeLeaving(Set<String> holders) {
         var next = voters();
-        next.retainAll(staying());
+        next.retainAll(new HashSet<>(staying()));
         if (!isCovered(next, holders, shard.getStrictReplicas())) {
             return List.of();
         }
@@ -148,9 +148,9 @@ record VoterChange(ShardEntry.Builder shard) {
         shard.getReplicasList().stream()
                 .filter(id -> !former.contains(id) && joining.add(id))
                 .forEach(shard::addJoining);
-        keepJoining(
-                id -> shard.getStrictReplicas() > 0 && shard.getReplicasList().contains(id));
-        keepLeaving(mark -> isVoter(mark.getNodeId()));
+        Set<String> strictReplicas = shard.getStrictReplicas() > 0 ? new HashSet<>(shard.getReplicasList()) : Set.of();
+        keepJoining(strictReplicas::contains);
+        keepLeaving(mark -> strictReplicas.contains(mark.getNodeId()) && !joining.contains(mark.getNodeId()));
         if (shard.getLeavingList().stream().allMatch(this::staysInShard)) {
             shard.clearLeaving(); // the removal for which they stopped voting was cancelled
         }
@@ -182,7 +182,8 @@ record VoterChange(ShardEntry.Builder shard) {
     private List<String> staying() {
         var ids = new ArrayList<>(shard.getReplicasList());
         ids.addFirst(shard.getMaster());
-        shard.getLeavingList().forEach(mark -> ids.remove(mark.getNodeId()));
+        ids.removeAll(
+                shard.getLeavingList().stream().map(LeavingVoter::getNodeId).collect(Collectors.toSet()));
         return ids;
     }
 
