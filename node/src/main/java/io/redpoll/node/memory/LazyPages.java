@@ -18,12 +18,11 @@ public final class LazyPages {
     /// 0 before the first write.
     private volatile long address;
 
-    /// Whether nothing was written since the creation or the last [#clear()].
     private volatile boolean isCleared = true;
 
-    /// Whether nothing was ever written.
+    /// Whether nothing was written since the creation or the last [#clear()].
     public boolean isUnused() {
-        return address == 0;
+        return isCleared;
     }
 
     public int getInt(long offset) {
@@ -57,7 +56,7 @@ public final class LazyPages {
     }
 
     private synchronized long prepare() {
-        if (isUnused()) {
+        if (address == 0) {
             var free = FREE_ADDRESSES.poll();
             long start = free == null ? AddressSpace.mapSeparately(BYTES) : free;
             CLEANER.register(this, () -> {

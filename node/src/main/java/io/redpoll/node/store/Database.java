@@ -53,6 +53,11 @@ final class Database {
         return counts.sum();
     }
 
+    /// Whether all keys are gone, but pages that were written for them are not.
+    boolean hasUnneededPages() {
+        return words.hasPages() && size() == 0;
+    }
+
     /// Bytes of the tables, without the records. Needs no lock, because it is an estimate: if a slot has several
     /// segments, an average load is assumed.
     long tableBytes() {
@@ -94,7 +99,7 @@ final class Database {
     }
 
     /// A high database releases the arrays that it got by an exchange. Otherwise each load could add to them.
-    private void clear() {
+    void clear() {
         boolean mayUseHeap = number < IN_HEAP_MAX;
         words.clear(mayUseHeap);
         counts.clear(mayUseHeap);

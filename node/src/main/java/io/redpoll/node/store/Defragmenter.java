@@ -215,6 +215,9 @@ public final class Defragmenter implements AutoCloseable {
                 LockSupport.park(this);
                 sleeps = false;
                 boolean isForced = isPurging && config.defrag().active();
+                if (isPurging || MemoryCeiling.PROCESS.isNear()) {
+                    keyspace.trimEmptyDatabases();
+                }
                 isPurging = false;
                 while ((isDue() || (isForced && !closed)) && round()) {
                     periods = 1;

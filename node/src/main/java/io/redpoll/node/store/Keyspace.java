@@ -4,6 +4,7 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.proto.bytes.HashSlot;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,6 +15,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// All keys of a node: numbered databases of 16384 slots.
@@ -34,6 +36,9 @@ public final class Keyspace {
     /// tables, which no limit counts.
     private static final long USED_DATABASES_MAX =
             PROCESS_LIMIT.bytes() == 0 ? Long.MAX_VALUE : PROCESS_LIMIT.bytes() / (128 << 10);
+
+    /// All slots stay locked while this many databases are trimmed.
+    private static final int TRIMMED_DATABASES_MAX = 128;
 
     /// Means every database, as an argument.
     public static final int ALL = -1;
@@ -342,6 +347,31 @@ public final class Keyspace {
             reclaimer.reclaim(tables, size, (long) (size * bytesPerKey));
         }
         return size;
+    }
+
+    /// Frees the pages of some databases whose keys were deleted one by one. Does nothing if a slot stays locked. The
+    /// caller holds no slot lock.
+    void trimEmptyDatabases() {
+        var emptied = IntStream.range(0, databases())
+                .mapToObj(this::databaseIfPresent)
+                .filter(Objects::nonNull)
+                .filter(Database::hasUnneededPages)
+                .limit(TRIMMED_DATABASES_MAX)
+                .toList();
+        if (emptied.isEmpty()) {
+            return;
+        }
+        int locked = 0;
+        while (locked < HashSlot.COUNT && locks.tryLock(locked, SlotLocks.PATIENCE_NS)) {
+            locked++;
+        }
+        try {
+            if (locked == HashSlot.COUNT) {
+                emptied.stream().filter(Database::hasUnneededPages).forEach(Database::clear);
+            }
+        } finally {
+            locks.unlockBelow(locked);
+        }
     }
 
     /// The average size of all keys.

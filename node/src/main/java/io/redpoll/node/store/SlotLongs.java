@@ -38,6 +38,10 @@ final class SlotLongs {
         return array == null && pages.isUnused();
     }
 
+    boolean hasPages() {
+        return !pages.isUnused();
+    }
+
     long min() {
         if (isUnused()) {
             return initial;

@@ -27,6 +27,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -82,6 +84,22 @@ class ProcessCeilingTest {
 
             assertTrue(client.info("used_memory") > 2 * (64 << 20));
             assertEquals(ceiling, client.info("mem_ceiling"));
+        }
+    }
+
+    /// The keys touch most pages of each database's tables, which is more than the limit for all together.
+    @Test
+    void emptiedDatabasesLeaveRoomForWrites() throws IOException {
+        var keys = IntStream.range(0, 64).mapToObj(Integer::toString).collect(Collectors.joining(" "));
+        var fill = "EVAL \"for _, key in ipairs(KEYS) do redis.call('SETEX', key, 999, 'v') end\" 64 " + keys;
+        try (var node = NodeProcess.limitedTo(256, directory, "--databases", "800");
+                var client = new RespClient(node.port)) {
+            for (int database = 0; database < 800; database++) {
+                client.ask("SELECT " + database);
+                var reply = client.ask(fill);
+
+                assertEquals(":64", client.ask("DEL " + keys), reply);
+            }
         }
     }
 
