@@ -12,6 +12,7 @@ import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.sentinel.state.UnknownChangeException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -39,13 +40,17 @@ final class EntryAdmission {
     /// After this time, the sender is told to ask again.
     private static final long LOCK_WAIT_MS_MAX = 5_000;
 
+    /// How many changes, and how many entries of failovers, may wait to be applied. Each can take milliseconds
+    /// in a large state, and stays in the log when its sender leaves.
+    private static final int UNDECIDED_MAX = 128;
+
     private final RaftServer server;
     private final Supplier<ControlState> state;
     private final UnaryOperator<Peer> withPresentAddress;
-    private final EntryRate changes = new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM);
+    private final EntryLimits changes = new EntryLimits();
 
     /// Separate, so that the commands of clients cannot delay failovers and leases.
-    private final EntryRate failovers = new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM);
+    private final EntryLimits failovers = new EntryLimits();
 
     /// Held from the check of an entry that adds or removes data until it is applied, so that the next check sees its
     /// effect. After a removal, the state may accept an entry that it would have refused without growing.
@@ -56,6 +61,13 @@ final class EntryAdmission {
         REMOVES_DATA,
         OTHER_CHANGE,
         FAILOVER
+    }
+
+    /// The limits that a class of entries shares.
+    private record EntryLimits(EntryRate rate, Semaphore undecided) {
+        EntryLimits() {
+            this(new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM), new Semaphore(UNDECIDED_MAX));
+        }
     }
 
     /// Passes the request to Ratis, and waits for the reply.
@@ -95,14 +107,22 @@ final class EntryAdmission {
             return commit.run(); // Ratis refuses it, and names the leader
         }
         int chargedBytes = bytes + MEMBER_BYTES * division.getCommitInfos().size();
-        if (!role.isLeaderReady() || !(kind == Kind.FAILOVER ? failovers : changes).tryAdd(chargedBytes)) {
+        var limits = kind == Kind.FAILOVER ? failovers : changes;
+        if (!role.isLeaderReady() || !limits.undecided().tryAcquire()) {
             return askAgain(request);
         }
-        return switch (kind) {
-            case ADDS_DATA -> commitInTurn(request, () -> commitWithinLimits(request, commit));
-            case REMOVES_DATA -> commitInTurn(request, commit);
-            case OTHER_CHANGE, FAILOVER -> commit.run();
-        };
+        try {
+            if (!limits.rate().tryAdd(chargedBytes)) {
+                return askAgain(request);
+            }
+            return switch (kind) {
+                case ADDS_DATA -> commitInTurn(request, () -> commitWithinLimits(request, commit));
+                case REMOVES_DATA -> commitInTurn(request, commit);
+                case OTHER_CHANGE, FAILOVER -> commit.run();
+            };
+        } finally {
+            limits.undecided().release();
+        }
     }
 
     /// Parses one entry at a time and does not keep it, because it may be much larger than its bytes.
