@@ -13,6 +13,7 @@ import io.redpoll.sentinel.health.Verdict;
 import io.redpoll.sentinel.state.Shard;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +47,7 @@ public final class ReplicaReconfiguration {
 
     /// Tells replicas to follow the master, if they do not. Does not wait for their replies.
     void settle(Shard shard, Function<NodeEntry, Verdict> verdicts) {
+        forgetFormerNodes(shard);
         var followers = shard.replicas().stream()
                 .flatMap(replica -> Stream.ofNullable(verdicts.apply(replica).observation()))
                 .map(Observation::status)
@@ -81,6 +83,7 @@ public final class ReplicaReconfiguration {
     ///
     /// @param formerMaster is told first, because replicas that are never told ask it for the new master
     void settle(Shard shard, Collection<NodeEntry> followers, NodeEntry formerMaster) {
+        forgetFormerNodes(shard);
         followers.stream()
                 .sorted(Comparator.comparing(follower -> !follower.equals(formerMaster)))
                 .limit(shard.plain() ? shard.directives().parallelSyncs() : Integer.MAX_VALUE)
@@ -92,8 +95,13 @@ public final class ReplicaReconfiguration {
         return status.getLeaderId().equals(shard.master().getId()) && Diagnosis.leadsSince(status) < 0;
     }
 
+    private void forgetFormerNodes(Shard shard) {
+        if (!lastCalls.isEmpty()) {
+            lastCalls.keySet().retainAll(new HashSet<>(shard.nodeIds()));
+        }
+    }
+
     private void tell(Shard shard, NodeEntry replica) {
-        lastCalls.keySet().retainAll(shard.nodeIds());
         var context = Context.ROOT.withCancellation();
         var former = lastCalls.put(replica.getId(), new FollowCall(clock.nowNs(), context));
         if (former != null) {
