@@ -38,6 +38,9 @@ public final class GroupDiscovery implements AutoCloseable {
     /// After this many election timeouts without a leader, the group has probably lost its majority.
     private static final int ELECTIONS_MAX = 3;
 
+    /// The pause between two attempts to recover from a failed move. Each uses up one of the limited changes.
+    private static final long RECOVERY_PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
+
     private static final int WARNINGS_MAX = 64;
     private static final int WARNING_LENGTH_MAX = 1 << 10;
 
@@ -70,6 +73,9 @@ public final class GroupDiscovery implements AutoCloseable {
     @GuardedBy("this")
     private long surveyedAtNs = System.nanoTime() - SURVEY_PERIOD_NS;
 
+    @GuardedBy("this")
+    private long recoveredAtNs = System.nanoTime() - RECOVERY_PERIOD_NS;
+
     /// Used only during a survey, which holds the lock.
     private final SurveyOrder order = new SurveyOrder();
 
@@ -97,6 +103,7 @@ public final class GroupDiscovery implements AutoCloseable {
 
     /// Asks the sentinels that were heard of since the last call, and moves to a better group. May take seconds.
     public synchronized void run() throws InterruptedException {
+        recoverFromFailedMove();
         long beganNs = System.nanoTime();
         var masters = group.state().shards().stream().filter(Shard::plain).toList();
         hellos.follow(masters);
@@ -116,6 +123,18 @@ public final class GroupDiscovery implements AutoCloseable {
             choose(survey(senders), beganNs - ledAtNs);
         }
         noteListening(masters, beganNs);
+    }
+
+    /// The state from before the move is still shown, so the new group gets all its masters.
+    private synchronized void recoverFromFailedMove() throws InterruptedException {
+        if (group.isBetweenGroups() && System.nanoTime() - recoveredAtNs >= RECOVERY_PERIOD_NS) {
+            try {
+                changes.foundAgain();
+            } catch (IOException failed) {
+                warn("Cannot start a group of one: " + failed.getMessage());
+            }
+            recoveredAtNs = System.nanoTime();
+        }
     }
 
     private synchronized void choose(List<GroupView> answers, long leaderlessNs) throws InterruptedException {

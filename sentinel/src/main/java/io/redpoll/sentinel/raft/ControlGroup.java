@@ -74,7 +74,7 @@ public final class ControlGroup implements AutoCloseable {
     /// One permit for each byte of heap that the replies to proposals take. Each has the whole map.
     private final Semaphore mapCopies = new Semaphore(MAP_COPIES_BYTES_MAX, true);
 
-    /// One permit for each change of the group that is still allowed. Permits are never released.
+    /// One permit for each change of the group that is still allowed.
     private final Semaphore groupChanges;
 
     private volatile Member self;
@@ -87,6 +87,9 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Whether [#state()] is still that from before the last suspension.
     private volatile boolean isBehind;
+
+    /// Whether this member has dropped its log, and no move has been completed since.
+    private volatile boolean isBetweenGroups;
 
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Thread recovery;
@@ -160,6 +163,7 @@ public final class ControlGroup implements AutoCloseable {
         var former = instance;
         if (former != null) {
             shown.hold();
+            isBetweenGroups = true;
             instance = null;
             former.close();
         }
@@ -265,7 +269,20 @@ public final class ControlGroup implements AutoCloseable {
         if (!tryCountGroupChange()) {
             throw new IOException(TOO_MANY_CHANGES);
         }
-        move(move);
+        var former = instance;
+        try {
+            move(move);
+        } finally {
+            if (former != null && instance == former) {
+                groupChanges.release();
+            }
+        }
+    }
+
+    /// Whether a move is in progress, or has failed after dropping the log. [#state()] stays as it was until another
+    /// move is complete.
+    public boolean isBetweenGroups() {
+        return isBetweenGroups;
     }
 
     /// Called before this process takes a new Raft id; returns false if it has taken too many.
@@ -280,6 +297,7 @@ public final class ControlGroup implements AutoCloseable {
             move.run();
             shown.release();
             isBehind = false;
+            isBetweenGroups = false;
         } finally {
             moving.writeLock().unlock();
         }

@@ -148,10 +148,16 @@ class ControlGroupTest {
                         port.server(),
                         _ -> fail("it is alone"),
                         ControlGroup.Timing.DEFAULT,
-                        new Semaphore(1))) {
+                        new Semaphore(2))) {
             group.changeGroup(() -> group.startAlone("first"));
-            assertThrows(IOException.class, () -> group.changeGroup(() -> group.startAlone("second")));
-            assertTrue(group.selfAsPeer().belongsTo("first"));
+            assertThrows(
+                    IOException.class,
+                    () -> group.changeGroup(() -> {
+                        throw new IOException("a refused move does not count");
+                    }));
+            group.changeGroup(() -> group.startAlone("second"));
+            assertThrows(IOException.class, () -> group.changeGroup(() -> group.startAlone("third")));
+            assertTrue(group.selfAsPeer().belongsTo("second"));
             Await.until("it leads", group::leads);
             group.move(group::catchUp); // the recovery of the log keeps the id
         }

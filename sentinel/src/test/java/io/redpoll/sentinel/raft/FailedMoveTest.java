@@ -1,0 +1,63 @@
+package io.redpoll.sentinel.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.rpc.ControlEntry;
+import io.redpoll.proto.rpc.Monitor;
+import io.redpoll.proto.rpc.SentinelEntry;
+import io.redpoll.sentinel.TestChannels;
+import io.redpoll.sentinel.discovery.GroupDiscovery;
+import io.redpoll.sentinel.event.Events;
+import io.redpoll.sentinel.event.SentinelLog;
+import io.redpoll.sentinel.state.Shard;
+import io.redpoll.testing.Ports;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FailedMoveTest {
+    private final Member self = new Member("127.0.0.1", Ports.take());
+    private final SentinelEntry entry = SentinelEntry.newBuilder()
+            .setId("a".repeat(40))
+            .setHost(self.host())
+            .setPort(self.port())
+            .build();
+
+    @Test
+    void sentinelKeepsItsMastersAndAcceptsChangesAgain(@TempDir Path directory) throws Exception {
+        var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));
+        try (var member = new TestMember(directory, self, List.of(self));
+                var channels = TestChannels.anonymous();
+                var discovery = new GroupDiscovery(
+                        () -> entry, true, List.of(), member.group, channels, new TlsContext(), events)) {
+            var group = member.group;
+            group.propose(monitor("before"));
+            assertThrows(
+                    IOException.class,
+                    () -> group.changeGroup(() -> {
+                        group.startAlone(entry.getId());
+                        throw new IOException("the masters are not in the new log");
+                    }));
+
+            discovery.run();
+            group.propose(monitor("after"));
+
+            assertEquals(
+                    Set.of("before", "after"),
+                    group.state().shards().stream().map(Shard::name).collect(Collectors.toSet()));
+        }
+    }
+
+    private static ControlEntry.Builder monitor(String name) {
+        return ControlEntry.newBuilder()
+                .setMonitor(
+                        Monitor.newBuilder().setName(name).setHost("127.0.0.1").setPort(Ports.take()));
+    }
+}
