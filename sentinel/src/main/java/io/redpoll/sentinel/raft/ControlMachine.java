@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 /// Entries are applied by a thread of Ratis.
 final class ControlMachine extends BaseStateMachine {
     private static final Logger LOG = Logger.getLogger(ControlMachine.class.getName());
+    private static final String HEAP_REMEDY = "it has as much heap as the leader";
 
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
@@ -244,6 +245,10 @@ final class ControlMachine extends BaseStateMachine {
         } catch (InvalidProtocolBufferException notOurs) {
             return refusal("not an entry: " + notOurs.getMessage());
         }
+        var excess = StateLimits.PROCESS.overload(entry);
+        if (excess.isPresent()) {
+            return leaveUntil(HEAP_REMEDY, excess.get());
+        }
         var before = state;
         ControlState.Applied applied;
         try {
@@ -255,7 +260,7 @@ final class ControlMachine extends BaseStateMachine {
             var overload = StateLimits.PROCESS.overload(
                     before.snapshot(), applied.state().snapshot());
             if (overload.isPresent()) {
-                return leaveUntil("it has as much heap as the leader", overload.get());
+                return leaveUntil(HEAP_REMEDY, overload.get());
             }
         }
         state = applied.state();

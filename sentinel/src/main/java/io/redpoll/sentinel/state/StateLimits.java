@@ -137,7 +137,6 @@ public record StateLimits(long heapBytes) {
         });
     }
 
-    /// Checked first, because applying an entry can take time that is quadratic in its size.
     private Optional<String> excessOfEntry(ControlEntry entry) {
         if (nodeEntries(entry) > nodesMax()) {
             return heapTooSmall("more nodes");
@@ -171,8 +170,16 @@ public record StateLimits(long heapBytes) {
     /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger
     /// heap, and entries that it does not check may have added some bytes since its check.
     public Optional<String> overload(ControlSnapshot before, ControlSnapshot after) {
-        return new StateLimits(heapBytes * 3 / 2)
-                .excess(before, after, ControlEntry.getDefaultInstance(), SERIALIZED_BYTES_MAX / 8 * 9);
+        return ofFollower().excess(before, after, ControlEntry.getDefaultInstance(), SERIALIZED_BYTES_MAX / 8 * 9);
+    }
+
+    /// Why a follower cannot even apply an entry, which can take time that is quadratic in its size; empty if it can.
+    public Optional<String> overload(ControlEntry entry) {
+        return addsData(entry) ? ofFollower().excessOfEntry(entry) : Optional.empty();
+    }
+
+    private StateLimits ofFollower() {
+        return new StateLimits(heapBytes * 3 / 2);
     }
 
     /// Describes a text, node or master that is too large, or a port that is out of range; empty if there is none.
@@ -233,12 +240,6 @@ public record StateLimits(long heapBytes) {
                 || growth.exceeds(HashSlot.COUNT, state -> movingSlots(state.getMap()))) {
             return Optional.of("the map has more than " + HashSlot.COUNT + " slots");
         }
-        if (growth.exceeds(0, Contradictions::count)) {
-            return Optional.of("the state would contradict itself");
-        }
-        if (growth.exceeds(serializedBytesMax, withAnyMarks(ControlSnapshot::getSerializedSize))) {
-            return Optional.of("the state of the sentinels would exceed " + serializedBytesMax + " bytes");
-        }
         boolean isCommand = entry.hasMonitor() && !entry.getMonitor().getFromFile();
         if (isCommand && growth.exceeds(mastersMax(), ControlSnapshot::getMonitoredCount)) {
             return heapTooSmall("more than " + mastersMax() + " masters");
@@ -248,7 +249,13 @@ public record StateLimits(long heapBytes) {
             return Optional.of("the sentinels have too few file descriptors for more masters: raise ulimit -n");
         }
         if (growth.exceeds(nodesMax(), StateLimits::nodes)) {
-            return heapTooSmall("more nodes");
+            return heapTooSmall("more nodes"); // before the checks that need heap for each node
+        }
+        if (growth.exceeds(0, Contradictions::count)) {
+            return Optional.of("the state would contradict itself");
+        }
+        if (growth.exceeds(serializedBytesMax, withAnyMarks(ControlSnapshot::getSerializedSize))) {
+            return Optional.of("the state of the sentinels would exceed " + serializedBytesMax + " bytes");
         }
         // A sentinel describes its group in one message, which has all masters and the members.
         long mastersBytesMax = Math.min(serializedBytesMax, heapBytes / PARSED_BYTES_PER_BYTE) / 4 * 3;

@@ -289,11 +289,11 @@ class StateLimitsTest {
         map.addTransfersBuilder().setSource("a");
         map.addTransfersBuilder().setSource("a");
         var adopt = Proposal.newBuilder().setAdopt(AdoptMap.newBuilder().setMap(map));
+        var entry = ControlEntry.newBuilder().setProposal(adopt).build();
 
-        assertEquals(
-                Optional.of("the state would contradict itself"),
-                SMALL.refusal(
-                        state, ControlEntry.newBuilder().setProposal(adopt).build()));
+        var refusal = Optional.of("the state would contradict itself");
+        assertEquals(refusal, SMALL.refusal(state, entry));
+        assertEquals(refusal, SMALL.overload(entry), "on a follower");
     }
 
     @Test
