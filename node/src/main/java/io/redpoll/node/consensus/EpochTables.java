@@ -17,6 +17,8 @@ public final class EpochTables {
     /// minutes or hours of its former journal may be missing, not just the writes that were not on disk yet.
     public static final String FROM_SNAPSHOT = "/rdb";
 
+    private static final String SHARD_ID = "[0-9a-f]{40}";
+
     private EpochTables() {}
 
     /// Whether the history has an epoch that a leader began at this position after restarting from an old file.
@@ -26,11 +28,17 @@ public final class EpochTables {
                         start.offset() == position && start.coordinator().endsWith(FROM_SNAPSHOT));
     }
 
+    /// Adds the id of a shard for [#otherShard]. Any other text from a map is left out, because it may not fit into
+    /// the files.
+    static String withShard(String coordinator, String shard) {
+        return shard.matches(SHARD_ID) ? coordinator + "/" + shard : coordinator;
+    }
+
     /// The shard of a cluster in which the last epoch began, unless that is `shard`; otherwise empty. In a cluster,
     /// the name of an epoch's coordinator ends with `/` and the shard's id.
     public static String otherShard(EpochTable history, String shard) {
         var coordinator = LeaderCheck.coordinatorOf(history);
-        return coordinator.matches(".*/[0-9a-f]{40}") && !coordinator.endsWith("/" + shard)
+        return coordinator.matches(".*/" + SHARD_ID) && !coordinator.endsWith("/" + shard)
                 ? coordinator.substring(coordinator.lastIndexOf('/') + 1)
                 : "";
     }

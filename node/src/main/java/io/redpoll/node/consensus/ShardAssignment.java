@@ -81,7 +81,7 @@ public final class ShardAssignment {
     /// Makes this node the leader without an election, if it has all slots and has never met another node.
     private void leadAlone(SlotMap map) throws IOException {
         if (map.version() == 0 && map.assignedSlots() == HashSlot.COUNT && !role.isLeading()) {
-            role.lead(role.nextEpoch(), role.ownCoordinator() + "/" + identity.shardId());
+            role.lead(role.nextEpoch(), EpochTables.withShard(role.ownCoordinator(), identity.shardId()));
         }
     }
 
