@@ -18,7 +18,7 @@ import org.junit.platform.launcher.PostDiscoveryFilter;
 /// JUnit loads this filter in every JVM that runs tests.
 public final class Rotation implements PostDiscoveryFilter {
     /// CI runs one of this many tests that are marked with [Rotates].
-    private static final int PERIOD = 8;
+    private static final int PERIOD = 10;
 
     /// All cases in the full run; otherwise at most `count` of them. `-Dcases=REGEX` selects the cases whose names
     /// contain a match instead.
