@@ -30,7 +30,8 @@ final class LeaseGrants implements Leases {
     /// A shorter lease could not be renewed in time.
     private static final int DURATION_MS_MIN = 500;
 
-    /// The terms list the other nodes of the shard. So replicas get them only in a shard of about 100 nodes at most.
+    // The terms list the other nodes of the shard, so its replicas get them only if it is small.
+    private static final int REPLICA_TERMS_NODES_MAX = 100;
     private static final int REPLICA_TERMS_BYTES_MAX = 4 << 10;
 
     private static final long NO_TERM = -1;
@@ -102,7 +103,8 @@ final class LeaseGrants implements Leases {
     public Optional<LeaseTerms> terms(Shard shard, String nodeId) {
         boolean isMaster = shard.master().getId().equals(nodeId);
         // Outside a cluster, Redis Sentinels may promote a replica, which then could not get a lease.
-        if (!couldFailOver(shard) || (shard.plain() && !isMaster)) {
+        boolean isOnlyForMaster = shard.plain() || shard.nodes().size() > REPLICA_TERMS_NODES_MAX;
+        if ((isOnlyForMaster && !isMaster) || !couldFailOver(shard)) {
             return Optional.empty();
         }
         return Optional.of(termsOfMaster(shard, nodeId))
