@@ -92,8 +92,12 @@ final class EntryAdmission {
             return refusal(request, "the change is larger than " + ENTRY_BYTES_MAX + " bytes");
         }
         var content = request.getMessage().getContent().asReadOnlyByteBuffer();
-        if (StateLimits.parsedBytes(ControlEntry.getDescriptor(), content) > LIMITS.parsedBytesMax()) {
+        long parsedBytes = StateLimits.parsedBytes(ControlEntry.getDescriptor(), content);
+        if (parsedBytes > LIMITS.parsedBytesMax()) {
             return refusal(request, "the change is malformed, or has too many parts");
+        }
+        if (!StateLimits.heapAllowsParsing(parsedBytes)) {
+            return askAgain(request);
         }
         Kind kind;
         try {

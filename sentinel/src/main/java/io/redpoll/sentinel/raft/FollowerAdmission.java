@@ -193,7 +193,11 @@ final class FollowerAdmission {
     }
 
     private ByteBuffer parsable(Descriptor type, ByteString bytes) throws IOException {
-        require(StateLimits.parsedBytes(type, bytes.asReadOnlyByteBuffer()) <= limits.parsedBytesMax(), "content");
+        long parsedBytes = StateLimits.parsedBytes(type, bytes.asReadOnlyByteBuffer());
+        require(parsedBytes <= limits.parsedBytesMax(), "content");
+        if (!StateLimits.heapAllowsParsing(parsedBytes)) {
+            throw new IOException("the heap of this sentinel is too full for the message");
+        }
         return bytes.asReadOnlyByteBuffer();
     }
 

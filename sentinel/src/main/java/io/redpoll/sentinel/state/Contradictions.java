@@ -1,12 +1,13 @@
 package io.redpoll.sentinel.state;
 
+import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.LeavingVoter;
 import io.redpoll.proto.rpc.Monitored;
 import io.redpoll.proto.rpc.ShardEntry;
-import io.redpoll.proto.rpc.SlotTransfer;
 import java.util.HashSet;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Finds the items that only a forged state has. The code that reads a state compares its lists with each other, and is
@@ -20,7 +21,7 @@ final class Contradictions {
                 state.getMonitoredList().stream().map(Monitored::getShard).toList();
         return repeated(map.getShardsList().stream().flatMap(Contradictions::members))
                 + repeated(map.getShardsList().stream().map(ShardEntry::getName))
-                + repeated(map.getTransfersList().stream().map(SlotTransfer::getSource))
+                + invalidTransfers(map)
                 + repeated(monitored.stream().map(ShardEntry::getName))
                 + Stream.concat(monitored.stream(), map.getShardsList().stream())
                         .mapToLong(Contradictions::count)
@@ -31,6 +32,14 @@ final class Contradictions {
         var leaving =
                 shard.getLeavingList().stream().map(LeavingVoter::getNodeId).toList();
         return repeated(members(shard)) + invalidMarks(shard, shard.getJoiningList()) + invalidMarks(shard, leaving);
+    }
+
+    /// Each shard may be the source of one transfer.
+    private static long invalidTransfers(ClusterMap map) {
+        var idle = map.getShardsList().stream().map(ShardEntry::getId).collect(Collectors.toCollection(HashSet::new));
+        return map.getTransfersList().stream()
+                .filter(transfer -> !idle.remove(transfer.getSource()))
+                .count();
     }
 
     private static Stream<String> members(ShardEntry shard) {

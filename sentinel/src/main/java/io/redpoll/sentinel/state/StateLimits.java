@@ -8,6 +8,7 @@ import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.rpc.ChangeUsers;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
@@ -66,6 +67,9 @@ public record StateLimits(long heapBytes) {
     /// The most heap that one byte of a message takes after parsing.
     private static final int PARSED_BYTES_PER_BYTE = 64;
 
+    /// Smaller messages are parsed even if the heap is nearly full, so that failovers go on.
+    private static final int UNMEASURED_BYTES_MAX = 256 << 10;
+
     public int nodesMax() {
         return (int) (heapBytes / NODE_BYTES);
     }
@@ -106,6 +110,13 @@ public record StateLimits(long heapBytes) {
         }
     }
 
+    /// Whether the heap has room now to parse a message and to check its content, for which nobody is charged.
+    ///
+    /// @param parsedBytes see [#parsedBytes(Descriptor, ByteBuffer)]; at most [#parsedBytesMax()]
+    public static boolean heapAllowsParsing(long parsedBytes) {
+        return parsedBytes <= UNMEASURED_BYTES_MAX || MeasuredHeap.allowsTemporary(2 * parsedBytes);
+    }
+
     /// Whether an entry brings data into the state, or may split ranges of slots.
     public static boolean addsData(ControlEntry entry) {
         var proposal = entry.getProposal();
@@ -141,9 +152,10 @@ public record StateLimits(long heapBytes) {
         if (nodeEntries(entry) > nodesMax()) {
             return heapTooSmall("more nodes");
         }
-        var adopted = ControlSnapshot.newBuilder()
-                .setMap(entry.getProposal().getAdopt().getMap());
-        return excess(ControlSnapshot.getDefaultInstance(), adopted.build(), entry, SERIALIZED_BYTES_MAX);
+        var brought = ControlSnapshot.newBuilder()
+                .setMap(entry.getProposal().getAdopt().getMap())
+                .addAllMonitored(entry.getMerge().getMonitoredList());
+        return excess(ControlSnapshot.getDefaultInstance(), brought.build(), entry, SERIALIZED_BYTES_MAX);
     }
 
     private static long nodeEntries(Object value) {

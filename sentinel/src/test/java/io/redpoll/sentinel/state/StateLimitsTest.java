@@ -123,6 +123,7 @@ class StateLimitsTest {
         var valid = ControlSnapshot.newBuilder();
         valid.getMapBuilder()
                 .addShardsBuilder()
+                .setId("one")
                 .setName("one")
                 .setMaster("a")
                 .addReplicas("b")
@@ -139,6 +140,7 @@ class StateLimitsTest {
                 forged ->
                         forged.getMapBuilder().addShardsBuilder().setName("one").setMaster("e"),
                 forged -> forged.getMapBuilder().addTransfersBuilder().setSource("one"),
+                forged -> forged.getMapBuilder().addTransfersBuilder().setSource("none"),
                 forged -> forged.getMapBuilder().getShardsBuilder(0).addJoining("b"),
                 forged -> forged.addMonitoredBuilder().getShardBuilder().setName("m"),
                 forged -> forged.getMonitoredBuilder(0).getShardBuilder().addReplicas("d"),
@@ -294,6 +296,19 @@ class StateLimitsTest {
         var refusal = Optional.of("the state would contradict itself");
         assertEquals(refusal, SMALL.refusal(state, entry));
         assertEquals(refusal, SMALL.overload(entry), "on a follower");
+    }
+
+    @Test
+    void masterWithTooManyReplicaIdsIsNotApplied() {
+        var merge = Merge.newBuilder();
+        var shard = merge.addMonitoredBuilder().getShardBuilder().setName("m");
+        for (int i = 0; i < SMALL.nodesMax(); i++) {
+            shard.addReplicas("r" + i);
+        }
+
+        assertEquals(
+                Optional.of("the heap of the sentinels is too small for more nodes"),
+                SMALL.overload(ControlEntry.newBuilder().setMerge(merge).build()));
     }
 
     @Test
