@@ -295,7 +295,9 @@ public final class SentinelHosting implements AutoCloseable {
         var provider = ServiceLoader.load(EmbeddedSentinel.Provider.class)
                 .findFirst()
                 .orElseThrow(() -> new IOException("no sentinel is known: set cluster-sentinels"));
-        var address = ownAddress();
+        var address = SentinelAddresses.of(control.self())
+                .findFirst()
+                .orElseThrow(() -> new IOException("this node does not know its own address yet"));
         var site = new EmbeddedSentinel.Site(
                 control.self().getId(),
                 directory,
