@@ -6,6 +6,7 @@ import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 
+import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
@@ -20,6 +21,7 @@ import io.redpoll.proto.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;
+import io.redpoll.proto.resp.RespWriter;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
@@ -166,10 +168,9 @@ public final class ClusterScanCommands implements Family {
         var keys = call.keys();
         call.expect(STEPS_TO_DELETE * keys.countInSlot(slot));
         reserveRecord(call, slot);
-        int deleted;
-        do {
-            deleted = deleteSome(call, slot);
-        } while (deleted > 0);
+        for (long left = keys.countInSlot(slot); left > 0; left -= KEYS_IN_A_DEL) {
+            deleteSome(call, slot);
+        }
         call.reply().ok();
     }
 
@@ -184,23 +185,28 @@ public final class ClusterScanCommands implements Family {
         call.record().reserve(bytes[0]);
     }
 
-    /// Deletes the keys of one DEL, and returns their number. The record has the only copy of their names.
-    private static int deleteSome(Call call, int slot) {
+    /// Deletes the keys of one DEL. It copies their names, because a scan must not change the slot, and a replay
+    /// discards the record.
+    private static void deleteSome(Call call, int slot) {
         int count = call.keys().keysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> {});
         if (count == 0) {
-            return 0;
+            return;
         }
-        int start = call.record().size();
-        var record = call.journalAs(1 + count);
-        record.bulk(JournalKeywords.DEL);
-        call.keys().keysInSlot(slot, KEYS_IN_A_DEL, (key, type) -> record.bulk(key));
-
-        var del = new Requests();
-        new RespReader(RespLimits.INTERNAL).read(record.address() + start, record.address() + record.size(), del, 1);
-        var name = new Slice();
-        for (int i = 1; i <= count; i++) {
-            call.keys().delete(name.point(del.address(0, i), del.length(0, i)));
+        var names = new RespWriter(ByteBufAllocator.DEFAULT);
+        try {
+            names.array(count);
+            call.keys().keysInSlot(slot, count, (key, type) -> names.bulk(key));
+            var parsed = new Requests();
+            new RespReader(RespLimits.INTERNAL).read(names.address(), names.address() + names.size(), parsed, 1);
+            var record = call.journalAs(1 + count);
+            record.bulk(JournalKeywords.DEL);
+            var name = new Slice();
+            for (int i = 0; i < count; i++) {
+                record.bulk(name.point(parsed.address(0, i), parsed.length(0, i)));
+                call.keys().delete(name);
+            }
+        } finally {
+            names.release();
         }
-        return count;
     }
 }

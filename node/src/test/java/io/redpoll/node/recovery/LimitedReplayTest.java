@@ -560,6 +560,17 @@ class LimitedReplayTest {
         }
     }
 
+    /// A replay keeps no record of such a name.
+    @Test
+    void replayOfFlushslotDeletesAKeyWithAVeryLongName() throws IOException {
+        writeFile(Stream.of("SET {k}" + "x".repeat(1_100_000) + " v", "CLUSTER FLUSHSLOT 7629", "SET other v"));
+
+        try (var master = new NodeProcess(directory, "--appendonly", "yes", "--cluster-enabled", "yes");
+                var client = new RespClient(master.port)) {
+            assertEquals(":1", client.ask("DBSIZE"));
+        }
+    }
+
     @Test
     void flushslotNeedsRoomForItsRecord() throws IOException {
         try (var master =
