@@ -90,7 +90,7 @@ public final class NodeDirectives {
     }
 
     private static void requireDistinctPorts(Config config) throws ConfigException {
-        var settings = new ArrayList<>(List.of(ServerConfig.PORT, TlsConfig.TLS_PORT));
+        var settings = new ArrayList<>(List.of(ServerConfig.PORT, TlsConfig.TLS_PORT, MetricsConfig.METRICS_PORT));
         if (config.get(ClusterConfig.CLUSTER_ENABLED)) {
             settings.addAll(List.of(ExternalAccessConfig.PORT, ExternalAccessConfig.TLS_PORT));
         }

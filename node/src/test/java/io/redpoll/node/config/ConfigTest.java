@@ -265,6 +265,13 @@ class ConfigTest {
         assertTrue(error.report().contains("port and cluster-external-port are the same"), error::report);
     }
 
+    @Test
+    void metricsPortMustDifferFromTheOthers() {
+        var error = assertThrows(ConfigFileException.class, () -> read("metrics-port 6379"));
+
+        assertTrue(error.report().contains("port and metrics-port are the same"), error::report);
+    }
+
     static Config read(String... lines) throws ConfigFileException {
         var arguments = new ArrayList<String>();
         for (var line : lines) {
