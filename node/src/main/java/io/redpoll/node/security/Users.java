@@ -159,6 +159,9 @@ public final class Users {
             return false;
         }
         session.login(user, true);
+        if (findForLogin(text(name)) != user) {
+            session.closing(); // another thread has just removed the user, and may have missed this connection
+        }
         log.admitted(user.name(), session);
         return true;
     }
