@@ -4,6 +4,7 @@ import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.LeavingVoter;
 import io.redpoll.proto.rpc.Monitored;
+import io.redpoll.proto.rpc.NamedSettings;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.util.HashSet;
 import java.util.List;
@@ -22,6 +23,7 @@ final class Contradictions {
         return repeated(map.getShardsList().stream().flatMap(Contradictions::members))
                 + repeated(map.getShardsList().stream().map(ShardEntry::getName))
                 + invalidTransfers(map)
+                + repeated(state.getSettingsList().stream().map(NamedSettings::getName))
                 + repeated(monitored.stream().map(ShardEntry::getName))
                 + Stream.concat(monitored.stream(), map.getShardsList().stream())
                         .mapToLong(Contradictions::count)

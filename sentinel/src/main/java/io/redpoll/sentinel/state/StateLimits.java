@@ -18,6 +18,7 @@ import io.redpoll.proto.rpc.Monitored;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.SetSlot;
+import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.proto.rpc.SlotTransfer;
@@ -66,6 +67,11 @@ public record StateLimits(long heapBytes) {
 
     /// The most heap that one byte of a message takes after parsing.
     private static final int PARSED_BYTES_PER_BYTE = 64;
+
+    /// The settings of later versions. Each new state copies them, for each shard.
+    private static final int UNKNOWN_SETTINGS_BYTES_MAX = 1 << 10;
+
+    private static final String TOO_MANY_SETTINGS = "too many settings are unknown to this sentinel";
 
     /// Smaller messages are parsed even if the heap is nearly full, so that failovers go on.
     private static final int UNMEASURED_BYTES_MAX = 256 << 10;
@@ -154,7 +160,8 @@ public record StateLimits(long heapBytes) {
         }
         var brought = ControlSnapshot.newBuilder()
                 .setMap(entry.getProposal().getAdopt().getMap())
-                .addAllMonitored(entry.getMerge().getMonitoredList());
+                .addAllMonitored(entry.getMerge().getMonitoredList())
+                .addAllSettings(entry.getMerge().getSettingsList());
         return excess(ControlSnapshot.getDefaultInstance(), brought.build(), entry, SERIALIZED_BYTES_MAX);
     }
 
@@ -203,6 +210,9 @@ public record StateLimits(long heapBytes) {
         if (isProcess && ParsedSize.of(message) > NODE_ENTRY_BYTES_MAX) {
             return Optional.of("the entry of a node is too large");
         }
+        if (message instanceof Settings settings && isTooLarge(settings)) {
+            return Optional.of(TOO_MANY_SETTINGS);
+        }
         if (message instanceof SlotRange && message.getUnknownFields().getSerializedSize() > 0) {
             return Optional.of("a range of slots is invalid"); // nodes would refuse the map
         }
@@ -219,6 +229,16 @@ public record StateLimits(long heapBytes) {
             }
         }
         return Optional.empty();
+    }
+
+    private static boolean isTooLarge(Settings settings) {
+        return settings.getUnknownFields().getSerializedSize() > UNKNOWN_SETTINGS_BYTES_MAX;
+    }
+
+    private static long tooLargeSettings(ControlSnapshot state) {
+        return state.getSettingsList().stream()
+                .filter(named -> isTooLarge(named.getCurrent()) || isTooLarge(named.getSeed()))
+                .count();
     }
 
     private static List<?> values(Object field) {
@@ -262,6 +282,9 @@ public record StateLimits(long heapBytes) {
         }
         if (growth.exceeds(nodesMax(), StateLimits::nodes)) {
             return heapTooSmall("more nodes"); // before the checks that need heap for each node
+        }
+        if (growth.exceeds(0, StateLimits::tooLargeSettings)) {
+            return Optional.of(TOO_MANY_SETTINGS);
         }
         if (growth.exceeds(0, Contradictions::count)) {
             return Optional.of("the state would contradict itself");

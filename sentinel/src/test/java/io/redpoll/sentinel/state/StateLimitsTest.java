@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.ParsedSize;
@@ -309,6 +310,23 @@ class StateLimitsTest {
         assertEquals(
                 Optional.of("the heap of the sentinels is too small for more nodes"),
                 SMALL.overload(ControlEntry.newBuilder().setMerge(merge).build()));
+    }
+
+    @Test
+    void unknownSettingsDoNotAddUp() {
+        var field = UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFrom(new byte[600]));
+        var settings = Settings.newBuilder()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(100, field.build())
+                        .build());
+        var entry = ControlEntry.newBuilder()
+                .setConfigure(Configure.newBuilder().setName("m").setSettings(settings))
+                .build();
+
+        assertEquals(Optional.empty(), SMALL.refusal(state, entry));
+        assertEquals(
+                Optional.of("too many settings are unknown to this sentinel"),
+                SMALL.refusal(state.apply(entry).state(), entry));
     }
 
     @Test
