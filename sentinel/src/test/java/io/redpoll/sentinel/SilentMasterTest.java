@@ -230,7 +230,13 @@ class SilentMasterTest {
                         .setAssign(AssignSlots.newBuilder()
                                 .setNodeId(otherMaster.id())
                                 .setRemove(true)
-                                .addAllSlots(sentinels.shard("shard-2").entry().getSlotsList())),
+                                .addAllSlots(sentinels
+                                        .any()
+                                        .group()
+                                        .state()
+                                        .map()
+                                        .getShards(1)
+                                        .getSlotsList())),
                 Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(otherMaster.id())))) {
             assertEquals("", control.propose(change.build()).getReason());
         }

@@ -280,10 +280,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     @Override
                     public void answered(StatusReply reply) {
                         if (reply.getAsksForHandOver()) {
-                            runOrDrop(handOvers, allHandOvers, () -> handOver(shard.get(), node));
+                            runOrDrop(handOvers, allHandOvers, () -> handOver(shard, node));
                         } else if (reply.hasAsksForLease()) {
                             long fromNs = reply.getAsksForLease().getFromNs(); // the task must not keep the reply
-                            runOrDrop(grants, allGrants, () -> grantLease(shard.get(), node, fromNs));
+                            runOrDrop(grants, allGrants, () -> grantLease(shard, node, fromNs));
                         } else {
                             listener.answered(withAdvice(StatusTrimming.trimmed(reply), shard.get()));
                         }
@@ -328,12 +328,12 @@ public final class RpcChannels implements Probes, AutoCloseable {
         return request.build();
     }
 
-    private void grantLease(Shard shard, NodeEntry master, long fromNs) {
+    private void grantLease(Supplier<Shard> shard, NodeEntry master, long fromNs) {
         var decider = leases;
-        if (decider != null && decider.grant(shard.name(), master.getId())) {
+        if (decider != null && decider.grant(shard.get().name(), master.getId())) {
             try {
                 var request = LeaseRequest.newBuilder().setFromNs(fromNs).build();
-                var ignored = node(shard, master, GRANT_MS_MAX).grantLease(request);
+                var ignored = node(shard.get(), master, GRANT_MS_MAX).grantLease(request);
             } catch (StatusRuntimeException unanswered) {
                 // The master asks again.
             }
@@ -351,7 +351,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
                         .build();
     }
 
-    private void handOver(Shard shard, NodeEntry master) {
+    /// Takes the shard only after the wait, because nobody is charged for an old state.
+    private void handOver(Supplier<Shard> shard, NodeEntry master) {
         var run = handOver;
         var request = HandOverRequest.newBuilder().setNodeId(master.getId()).setGoal(HandOverGoal.TO_GO);
         try {
@@ -361,7 +362,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                             .setReason("the sentinel is starting")
                             .build()
                     : run.apply(request.build());
-            var ignored = node(shard, master, REPORT_MS_MAX).reportHandOver(outcome);
+            var ignored = node(shard.get(), master, REPORT_MS_MAX).reportHandOver(outcome);
         } catch (StatusRuntimeException stopped) {
             // The node waits only for a few seconds, and closes its connections as soon as it has the report.
         }

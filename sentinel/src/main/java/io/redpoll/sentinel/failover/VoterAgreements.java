@@ -141,7 +141,7 @@ public final class VoterAgreements {
     /// @throws IOException if the group does not answer; the removal then continues
     public Optional<String> awaitRemoval(ShardEntry before, List<String> leaving) throws IOException {
         var name = before.getName();
-        long versionBefore = before.getVotersVersion(); // so that a waiting thread does not keep the shard's slots
+        long versionBefore = before.getVotersVersion();
         var refusal = "replication-mode strict: the master of " + name + " has not confirmed that the other"
                 + " nodes have all acknowledged writes. The replica was not removed. Try again when the master and the"
                 + " other replicas are connected and have caught up";

@@ -244,7 +244,8 @@ public final class ControlState {
             var id = i == 0 ? entry.getMaster() : entry.getReplicas(i - 1);
             members[i] = nodes.getOrDefault(id, NodeEntry.getDefaultInstance());
         }
-        return new Shard(plain, entry, List.of(members), directives);
+        var withoutSlots = entry.toBuilder().clearSlots().clearMovedAway().build();
+        return new Shard(plain, withoutSlots, List.of(members), directives);
     }
 
     private static Map<String, NodeEntry> byId(List<NodeEntry> nodes) {

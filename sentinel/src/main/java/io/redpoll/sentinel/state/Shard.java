@@ -14,6 +14,7 @@ import java.util.Optional;
 ///
 /// @param plain whether the shard is not part of a cluster: its nodes have no map, and are only told which master to
 ///     follow
+/// @param entry without slots, which only the map has. They can take 500 KB, and tasks keep old shards without a charge
 /// @param nodes the master first, then the replicas in the entry's order
 public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Directives directives) {
     public String name() {
