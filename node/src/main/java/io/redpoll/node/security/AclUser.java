@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 public final class AclUser implements User {
     private static final int OBJECT_BYTES = 192;
     private static final int REMOVED_NAME_LENGTH_MAX = 256;
-    private static final int REMOVED_BYTES_MAX = 1024;
 
     private final AclLog log;
     private volatile String name;
@@ -64,12 +63,12 @@ public final class AclUser implements User {
         bytes = ownBytes(name) + next.bytes();
     }
 
-    /// Drops long rules and most of a long name. The user is not charged any more, but a connection that closes
-    /// slowly still refers to it.
+    /// Drops all rules and most of a long name. The user is not charged any more, but a connection that closes slowly,
+    /// or that logs in just now, still refers to it.
     void shrinkAfterRemoval() {
         var fullName = name;
         name = fullName.substring(0, Math.min(fullName.length(), REMOVED_NAME_LENGTH_MAX));
-        account(bytes > REMOVED_BYTES_MAX ? Account.NEW : account);
+        account(Account.NEW);
     }
 
     /// The heap that a user takes without its rules. The configuration has a second copy of its text, and
