@@ -65,9 +65,17 @@ final class LogRecovery implements PeriodicCheck {
             resume();
         }
         if (group.isBehind() && group.leader().isPresent()) {
-            group.move(group::catchUp);
+            group.move(this::catchUp);
             LOG.info("This sentinel writes its Raft log again");
         }
+    }
+
+    /// After a failed move, the new log may lack masters. Only another move may show its state.
+    private void catchUp() throws IOException {
+        if (group.isBetweenGroups()) {
+            throw new IOException("this sentinel has not completed its move to another group");
+        }
+        group.catchUp();
     }
 
     /// Ratis never frees a log that it has failed to open. So it gets another try only if that can succeed.
