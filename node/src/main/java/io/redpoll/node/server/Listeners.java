@@ -31,6 +31,7 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -209,9 +210,13 @@ final class Listeners implements AutoCloseable {
         boolean skipsIpv6 = Epoll.isAvailable()
                 ? !Socket.isIPv6Preferred()
                 : at.addresses().contains("*") || at.addresses().contains("0.0.0.0");
+        // An optional address must not take the port from a required one.
+        var requiredFirst = at.addresses().stream()
+                .sorted(Comparator.comparing(address -> address.startsWith("-")))
+                .toList();
         var bound = new ArrayList<Channel>();
         try {
-            for (var address : at.addresses()) {
+            for (var address : requiredFirst) {
                 boolean isOptional = address.startsWith("-");
                 var host = isOptional ? address.substring(1) : address;
                 if (skipsIpv6 && host.contains(":")) {
