@@ -475,12 +475,13 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         }
     }
 
-    /// The address of the sentinel in this node.
-    private BeginReply ownSentinel() {
-        var sentinel = hosting.ownAddress();
+    /// The address of the sentinel in this node, which is that of the node.
+    private BeginReply ownSentinel() throws IOException {
+        var self = control.self();
+        var address = checkedAddress(self.getHost(), self.getPeerPort());
         return BeginReply.newBuilder()
-                .setHost(sentinel.host())
-                .setPort(sentinel.port())
+                .setHost(address.host())
+                .setPort(address.port())
                 .build();
     }
 

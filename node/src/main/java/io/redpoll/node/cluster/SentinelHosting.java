@@ -241,12 +241,6 @@ public final class SentinelHosting implements AutoCloseable {
                 .toList();
     }
 
-    /// The address of the sentinel inside this node, which is that of the node.
-    HostAndPort ownAddress() {
-        var self = control.self();
-        return new HostAndPort(self.getHost(), self.getPeerPort());
-    }
-
     /// Starts the first sentinel of a new group, unless this node knows sentinels. After CLUSTER RESET, the former
     /// sentinel takes a few seconds to stop. This method waits for that, because it cannot serve a new cluster.
     synchronized void startFirstIfNeeded() throws IOException, InterruptedException {
