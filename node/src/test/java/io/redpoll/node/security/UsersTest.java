@@ -187,6 +187,16 @@ class UsersTest {
         assertTrue(users.bytes() - before > 3 * 2 * ConfigWords.quote(control).length() - 1_000);
     }
 
+    /// A client that logs in during the removal still refers to the user.
+    @Test
+    void removedUserKeepsNoRights() {
+        var deleted = users.set("admin", List.of("on", "nopass", "~*", "+@all"), TABLE);
+
+        users.remove(List.of("admin"));
+
+        assertEquals(users.set("admin", List.of(), TABLE).line(), deleted.line());
+    }
+
     @Test
     void removedUserKeepsLittleMemory() {
         var name = "n".repeat(60_000);

@@ -34,6 +34,14 @@ class ExtremeSettingsTest {
     }
 
     @Test
+    void optionalAddressLeavesThePortToARequiredOne() throws IOException {
+        try (var node = TestServers.start();
+                var client = new RespClient(node.port())) {
+            assertEquals("+OK", client.ask("CONFIG SET bind \"-127.0.0.1 0.0.0.0\""));
+        }
+    }
+
+    @Test
     void certificateIsNotReadFromADevice(@TempDir Path directory) throws IOException {
         try (var server = new TlsServer(directory, "--enable-protected-configs", "yes");
                 var client = server.operator()) {

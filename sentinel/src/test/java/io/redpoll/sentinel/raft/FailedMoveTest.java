@@ -12,6 +12,7 @@ import io.redpoll.sentinel.discovery.GroupDiscovery;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.sentinel.state.Shard;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,20 +41,43 @@ class FailedMoveTest {
                         () -> entry, true, List.of(), member.group, channels, new TlsContext(), events)) {
             var group = member.group;
             group.propose(monitor("before"));
-            assertThrows(
-                    IOException.class,
-                    () -> group.changeGroup(() -> {
-                        group.startAlone(entry.getId());
-                        throw new IOException("the masters are not in the new log");
-                    }));
+            failHalfWay(group);
 
             discovery.run();
             group.propose(monitor("after"));
 
-            assertEquals(
-                    Set.of("before", "after"),
-                    group.state().shards().stream().map(Shard::name).collect(Collectors.toSet()));
+            assertEquals(Set.of("before", "after"), masters(group));
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void recoveryOfTheNewLogDropsNoMasters(@TempDir Path directory) throws Exception {
+        try (var member = new TestMember(directory, self, List.of(self))) {
+            var group = member.group;
+            group.propose(monitor("before"));
+            failHalfWay(group);
+            group.suspend();
+            group.resume();
+            Await.until("it is elected", () -> group.leader().isPresent());
+
+            assertThrows(IOException.class, new LogRecovery(group, directory)::check);
+
+            assertEquals(Set.of("before"), masters(group));
+        }
+    }
+
+    private void failHalfWay(ControlGroup group) {
+        assertThrows(
+                IOException.class,
+                () -> group.changeGroup(() -> {
+                    group.startAlone(entry.getId());
+                    throw new IOException("the masters are not in the new log");
+                }));
+    }
+
+    private static Set<String> masters(ControlGroup group) {
+        return group.state().shards().stream().map(Shard::name).collect(Collectors.toSet());
     }
 
     private static ControlEntry.Builder monitor(String name) {
