@@ -9,6 +9,7 @@ import io.redpoll.proto.net.FileDescriptors;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.process.MeasuredHeap;
+import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.rpc.ChangeUsers;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
@@ -55,6 +56,9 @@ public record StateLimits(long heapBytes) {
 
     /// The connections keep the first entry of their node, even if the state has a smaller one by now.
     private static final int NODE_ENTRY_BYTES_MAX = 8 << 10;
+
+    /// The request that promotes a node has the ids of its shard twice: as voters and in the terms of its lease.
+    private static final int SHARD_IDS_BYTES_MAX = ParsedSize.RETAINED_BYTES_MAX / 16 * 7;
 
     /// The leader holds a request for each member, with entries or with a copy of the state.
     private static final int MEMBER_BYTES = 4 << 20;
@@ -149,6 +153,7 @@ public record StateLimits(long heapBytes) {
             var before = state.snapshot();
             var after = state.apply(entry).state().snapshot();
             return limits.excess(before, after, entry, SERIALIZED_BYTES_MAX)
+                    .or(() -> excessOfShard(new Growth(before, after)))
                     .or(() -> refusalByNodes(after)
                             .filter(_ -> refusalByNodes(before).isEmpty()));
         });
@@ -175,6 +180,22 @@ public record StateLimits(long heapBytes) {
                         .sum();
             default -> 0;
         };
+    }
+
+    private static Optional<String> excessOfShard(Growth growth) {
+        return growth.exceeds(SHARD_IDS_BYTES_MAX, StateLimits::idsBytesOfLargestShard)
+                ? Optional.of("the master has too many replicas, or their ids are too long")
+                : Optional.empty();
+    }
+
+    private static long idsBytesOfLargestShard(ControlSnapshot state) {
+        var monitored = state.getMonitoredList().stream().map(Monitored::getShard);
+        return Stream.concat(state.getMap().getShardsList().stream(), monitored)
+                .map(shard ->
+                        AgreeRequest.newBuilder().addNodes(shard.getMaster()).addAllNodes(shard.getReplicasList()))
+                .mapToLong(ids -> ParsedSize.of(ids.build()))
+                .max()
+                .orElse(0);
     }
 
     private static Optional<String> refusalByNodes(ControlSnapshot state) {

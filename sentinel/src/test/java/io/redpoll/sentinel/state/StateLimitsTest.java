@@ -17,6 +17,7 @@ import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.CreateCluster;
 import io.redpoll.proto.rpc.GroupReply;
+import io.redpoll.proto.rpc.LeadRequest;
 import io.redpoll.proto.rpc.Learn;
 import io.redpoll.proto.rpc.Locate;
 import io.redpoll.proto.rpc.Merge;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 
 class StateLimitsTest {
     private static final StateLimits SMALL = new StateLimits(1 << 20);
+    private static final StateLimits LARGE = new StateLimits(1 << 30);
 
     private ControlState state = ControlState.empty();
 
@@ -52,32 +54,55 @@ class StateLimitsTest {
 
     @Test
     void fullStateStillFitsAMessageInStrictMode() {
-        var limits = new StateLimits(1 << 30);
-        var master = Learn.newBuilder().setShard("m0").setNode(node(0)).setReplacesSeed(true);
-        state = state.apply(monitor(0).build()).state();
-        var full = state;
-        for (int i = 1; ; i++) {
-            master.addReplicas(node(i).setId(i + "€".repeat(500)));
-            if (i % 50 == 0) {
-                var entry = ControlEntry.newBuilder().setLearn(master).build();
-                if (limits.refusal(state, entry).isPresent()) {
-                    break;
-                }
-                full = state.apply(entry).state();
-            }
+        int masters = 0;
+        while (learnsLongIds(masters, 30)) {
+            masters++;
         }
-        var strict = StrictReplicas.newBuilder()
-                .setShard("m0")
-                .setVotersVersion(full.shard("m0").orElseThrow().entry().getVotersVersion())
-                .setReplicas(1)
-                .addHolders(node(0).getId());
+        for (int i = 0; i < masters; i++) {
+            var shard = state.shard("m" + i).orElseThrow();
+            var strict = StrictReplicas.newBuilder()
+                    .setShard(shard.name())
+                    .setVotersVersion(shard.entry().getVotersVersion())
+                    .setReplicas(1)
+                    .addHolders(shard.master().getId());
+            state = state.apply(ControlEntry.newBuilder().setStrict(strict).build())
+                    .state();
+        }
 
-        var marked = full.apply(ControlEntry.newBuilder().setStrict(strict).build())
-                .state()
-                .snapshot();
+        assertTrue(state.snapshot().getMonitored(0).getShard().getJoiningCount() > 0);
+        assertTrue(state.snapshot().getSerializedSize() <= LARGE.stateBytesMax());
+    }
 
-        assertTrue(marked.getMonitored(0).getShard().getJoiningCount() > 0);
-        assertTrue(marked.getSerializedSize() <= limits.stateBytesMax());
+    @Test
+    void idsOfAShardStillFitTheRequestThatPromotesANode() {
+        int replicas = 100;
+        while (!learnsLongIds(0, replicas)) {
+            replicas--;
+        }
+        var ids = state.shard("m0").orElseThrow().agreeRequest().getNodesList();
+        var request = LeadRequest.newBuilder().addAllNodes(ids);
+        request.getLeaseTermsBuilder().addAllSuccessors(ids);
+
+        assertTrue(replicas > 0);
+        assertTrue(ParsedSize.of(request.build()) <= ParsedSize.RETAINED_BYTES_MAX);
+    }
+
+    /// Adds a master whose replicas have long ids, unless the limits refuse it.
+    private boolean learnsLongIds(int number, int replicas) {
+        var master = Learn.newBuilder()
+                .setShard("m" + number)
+                .setNode(node(1000 * number))
+                .setReplacesSeed(true);
+        for (int i = 1000 * number + 1; i <= 1000 * number + replicas; i++) {
+            master.addReplicas(node(i).setId(i + "€".repeat(500)));
+        }
+        var entry = ControlEntry.newBuilder().setLearn(master).build();
+        var monitoring = state.apply(monitor(number).build()).state();
+        if (LARGE.refusal(monitoring, entry).isPresent()) {
+            return false;
+        }
+        state = monitoring.apply(entry).state();
+        return true;
     }
 
     @Test
