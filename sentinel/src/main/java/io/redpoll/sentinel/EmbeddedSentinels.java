@@ -13,7 +13,6 @@ import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -47,7 +46,7 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
                         members(site.leaving()),
                         () -> members(site.others().get()),
                         List.of(),
-                        _ -> Optional.empty()),
+                        InitialGroup.AddressSearch.NONE),
                 ControlGroup.Timing.DEFAULT,
                 new Events(new NodeLog()),
                 group -> {});

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -16,14 +15,13 @@ import java.util.stream.Stream;
 /// @param leaving members that this sentinel replaces, although they may still answer
 /// @param present returns the addresses that the members may have now; only for [Origin#NODE]
 /// @param known addresses at which [discovery][io.redpoll.sentinel.discovery.GroupDiscovery] looks for sentinels
-/// @param ownAddress returns the address at which the given hosts reach this sentinel; empty to keep the present one
 public record InitialGroup(
         Origin origin,
         Members members,
         List<Member> leaving,
         Supplier<List<Member>> present,
         List<Member> known,
-        Function<List<String>, Optional<Member>> ownAddress) {
+        AddressSearch ownAddress) {
     /// Whether no list names the members, so that the sentinels must find each other.
     boolean isDiscovered() {
         return origin == Origin.DISCOVERY;
@@ -51,6 +49,17 @@ public record InitialGroup(
         List<Member> await() throws IOException, InterruptedException;
     }
 
+    /// Finds the address at which others reach this sentinel.
+    @FunctionalInterface
+    public interface AddressSearch {
+        AddressSearch NONE = (_, _, _) -> Optional.empty();
+
+        /// @param members the hosts of the other members
+        /// @param nodes the hosts of the monitored nodes, the best hints first
+        /// @return empty to keep the present address
+        Optional<Member> find(Member present, List<String> members, List<String> nodes);
+    }
+
     public InitialGroup {
         leaving = List.copyOf(leaving);
         known = List.copyOf(known);
@@ -65,7 +74,7 @@ public record InitialGroup(
                     List.of(),
                     List::of,
                     config.knownSentinels(),
-                    hosts -> OwnAddress.towards(config, hosts));
+                    (present, members, nodes) -> OwnAddress.towards(config, present, members, nodes));
         }
         // Sorted, so that every sentinel has the same list.
         var named = Stream.concat(config.peers().stream(), Stream.of(self))
@@ -76,6 +85,6 @@ public record InitialGroup(
     }
 
     static InitialGroup named(Origin origin, Members members, List<Member> known) {
-        return new InitialGroup(origin, members, List.of(), List::of, known, _ -> Optional.empty());
+        return new InitialGroup(origin, members, List.of(), List::of, known, AddressSearch.NONE);
     }
 }

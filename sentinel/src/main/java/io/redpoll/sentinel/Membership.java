@@ -17,12 +17,12 @@ import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /// Makes this sentinel a member of a group, and keeps its address known to the others.
 ///
@@ -34,6 +34,10 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// How long a node waits for the group of its new sentinel. Its other changes of that sentinel wait meanwhile.
     private static final Duration NODE_WAIT_MAX = Duration.ofSeconds(20);
+
+    /// A node has no id until it has answered.
+    private static final Comparator<NodeEntry> ANSWERED_FIRST =
+            Comparator.comparing((NodeEntry node) -> node.getId().isEmpty()).thenComparing(NodeEntry::getHost);
 
     private final Supplier<SentinelEntry> self;
     private final InitialGroup initial;
@@ -64,7 +68,7 @@ final class Membership implements StateListener, AutoCloseable {
     private boolean hasJoined;
     private boolean hasGreeted;
     private String lastWarning = "";
-    private List<String> checkedHosts = List.of();
+    private List<List<String>> checkedHosts = List.of();
     private long checkedAtNs = System.nanoTime();
 
     /// @param self returns the entry of this sentinel
@@ -182,22 +186,25 @@ final class Membership implements StateListener, AutoCloseable {
         }
     }
 
-    /// As in Redis, the address of this sentinel is that of its connections to the nodes. It changes if a placeholder
-    /// is replaced by the real master.
+    /// The address of this sentinel is that of its connections to the other members. Without any, it is that of its
+    /// connections to the nodes, as in Redis. It changes if a placeholder is replaced by the real master.
     private void checkOwnAddress() {
         var nodes = group.state().shards().stream()
                 .filter(Shard::plain)
                 .flatMap(shard -> shard.nodes().stream())
-                .map(NodeEntry::getHost);
-        var members = otherMembers().stream().map(Member::host);
-        var hosts = Stream.concat(nodes.sorted(), members).distinct().toList();
+                .sorted(ANSWERED_FIRST)
+                .map(NodeEntry::getHost)
+                .distinct()
+                .toList();
+        var members = otherMembers().stream().map(Member::host).distinct().toList();
+        var hosts = List.of(members, nodes);
         if (hosts.equals(checkedHosts) && System.nanoTime() - checkedAtNs < ADDRESS_CHECK_NS) {
             return;
         }
         checkedHosts = hosts;
         checkedAtNs = System.nanoTime();
         initial.ownAddress()
-                .apply(hosts)
+                .find(group.self(), members, nodes)
                 .filter(address -> !address.equals(group.self()))
                 .ifPresent(address -> {
                     events.note("This sentinel announces itself as " + address);

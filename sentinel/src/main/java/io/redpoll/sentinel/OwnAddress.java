@@ -6,7 +6,6 @@ import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
 import java.net.DatagramSocket;
-import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -16,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Finds the address at which other sentinels reach this one.
@@ -53,30 +53,61 @@ final class OwnAddress {
         return new Member(isReachable ? askedHost : outward(), port);
     }
 
-    /// The address from which this machine reaches the first of these hosts that is not a loopback address, unless
-    /// `sentinel announce-ip` or `bind` rule that out. Empty if there is no such host.
-    static Optional<Member> towards(SentinelConfig config, List<String> hosts) {
-        int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
+    /// The address from which this machine reaches the other members, or else the first of `nodes` that is not a
+    /// loopback address, unless `sentinel announce-ip` or `bind` rule that out. Empty if there is no such host.
+    ///
+    /// Members come first, because a master may be on a network that they cannot reach, such as a Docker bridge.
+    ///
+    /// @param present stays if it leads to any member. Otherwise members could swap networks for ever
+    static Optional<Member> towards(SentinelConfig config, Member present, List<String> members, List<String> nodes) {
         long deadlineNs = System.nanoTime() + HostLookups.SEARCH_NS_MAX;
+        int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
         return Optional.ofNullable(config.announceHost())
-                .or(() -> hosts.stream()
-                        .flatMap(host -> source(host, deadlineNs).stream())
-                        .findFirst()
-                        .flatMap(source -> bound(config, source)))
+                .or(() -> choose(present.host(), members, nodes, host -> route(config, host, deadlineNs)))
                 .map(host -> new Member(host, port));
     }
 
+    /// @param source the address at which the destination reaches this sentinel
+    /// @param isRemote whether the destination is another machine
+    record Route(String source, boolean isRemote) {}
+
+    /// Asks for as few routes as possible, because each may need a name lookup.
+    static Optional<String> choose(
+            String present, List<String> members, List<String> nodes, Function<String, Optional<Route>> routes) {
+        var first = Optional.<String>empty();
+        for (var member : members) {
+            var source = routes.apply(member).filter(Route::isRemote).map(Route::source);
+            if (source.filter(present::equals).isPresent()) {
+                return source;
+            }
+            first = first.or(() -> source);
+        }
+        return first.or(() -> Stream.concat(nodes.stream(), members.stream())
+                .flatMap(host -> routes.apply(host).stream())
+                .map(Route::source)
+                .findFirst());
+    }
+
     /// Connecting a datagram socket sends nothing, so this also works if the host is down.
-    private static Optional<String> source(String host, long deadlineNs) {
+    private static Optional<Route> route(SentinelConfig config, String host, long deadlineNs) {
         int timeoutMs = (int) TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime());
         try (var socket = new DatagramSocket()) {
-            socket.connect(HostLookups.MEMBERS.resolve(host, SOME_PORT, Math.max(0, timeoutMs)));
-            return Optional.of(socket.getLocalAddress())
-                    .filter(address -> !address.isLoopbackAddress() && !address.isAnyLocalAddress())
-                    .map(address -> withoutScope(address.getHostAddress()));
+            var destination = HostLookups.MEMBERS.resolve(host, SOME_PORT, Math.max(0, timeoutMs));
+            socket.connect(destination);
+            var source = socket.getLocalAddress();
+            if (source.isLoopbackAddress() || source.isAnyLocalAddress() || needsScope(source)) {
+                return Optional.empty();
+            }
+            return bound(config, withoutScope(source.getHostAddress()))
+                    .map(address -> new Route(address, !source.equals(destination.getAddress())));
         } catch (IOException noRoute) {
             return Optional.empty();
         }
+    }
+
+    /// Whether other machines can use an address only with the name of their own interface.
+    private static boolean needsScope(InetAddress address) {
+        return address instanceof Inet6Address && address.isLinkLocalAddress();
     }
 
     private static Optional<String> bound(SentinelConfig config, String source) {
@@ -144,7 +175,7 @@ final class OwnAddress {
     /// @param addresses the addresses of this machine, without loopback addresses
     static String outward(List<InetAddress> addresses) {
         return addresses.stream()
-                .filter(address -> address instanceof Inet4Address || !address.isLinkLocalAddress())
+                .filter(address -> !needsScope(address))
                 .min(Comparator.comparing(address -> address instanceof Inet6Address))
                 .map(address -> withoutScope(address.getHostAddress()))
                 .orElse("127.0.0.1");

@@ -3,6 +3,7 @@ package io.redpoll.sentinel;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.raft.Member;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -28,11 +29,39 @@ class OwnAddressTest {
         var hosts = List.of("127.0.0.1", own);
         var config = SentinelConfigs.of("--port 7");
 
-        assertEquals(Optional.empty(), OwnAddress.towards(config, List.of("127.0.0.1")));
-        assertEquals(own, OwnAddress.towards(config, hosts).map(Member::host).orElse("127.0.0.1"));
+        assertEquals(Optional.empty(), towards(config, List.of("127.0.0.1")));
+        assertEquals(own, towards(config, hosts).map(Member::host).orElse("127.0.0.1"));
         assertEquals(
                 Optional.of(new Member("name", 7)),
-                OwnAddress.towards(SentinelConfigs.of("--port 7 --sentinel announce-ip name"), hosts));
+                towards(SentinelConfigs.of("--port 7 --sentinel announce-ip name"), hosts));
+    }
+
+    @Test
+    void membersOnOtherMachinesCountMoreThanMasters() {
+        assertEquals("10.0.0.1", choose("172.17.0.1", List.of("10.0.0.2"), List.of("172.17.0.2")));
+        assertEquals("10.0.0.1", choose("172.17.0.1", List.of("172.17.0.1"), List.of("10.0.0.2")));
+        assertEquals("172.17.0.1", choose("10.0.0.1", List.of(), List.of("172.17.0.2")));
+    }
+
+    @Test
+    void addressStaysIfItLeadsToAnyMember() {
+        var members = List.of("10.0.0.2", "172.17.0.2");
+
+        assertEquals("172.17.0.1", choose("172.17.0.1", members, List.of()));
+        assertEquals("10.0.0.1", choose("192.168.0.1", members, List.of()));
+    }
+
+    /// This machine has the first address of each network.
+    private static String choose(String present, List<String> members, List<String> nodes) {
+        return OwnAddress.choose(present, members, nodes, host -> {
+                    var source = host.replaceFirst("\\d+$", "1");
+                    return Optional.of(new OwnAddress.Route(source, !source.equals(host)));
+                })
+                .orElseThrow();
+    }
+
+    private static Optional<Member> towards(SentinelConfig config, List<String> nodes) {
+        return OwnAddress.towards(config, new Member("127.0.0.1", 7), List.of(), nodes);
     }
 
     private static String outward(String... addresses) {
