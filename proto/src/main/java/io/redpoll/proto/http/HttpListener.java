@@ -54,6 +54,9 @@ public final class HttpListener implements AutoCloseable {
     /// How much is read from one connection before the others. With TLS, each 23 bytes may be a record to decrypt.
     private static final int TURN_BYTES = 4 << 10;
 
+    /// As in Redis. A health check waits for the TLS handshakes of all connections before it, even abandoned ones.
+    private static final int BACKLOG = 511;
+
     /// Answers requests.
     public interface Handler {
         /// Called on a virtual thread. Until it returns, the connection cannot be replaced, so it must not wait for
@@ -90,6 +93,7 @@ public final class HttpListener implements AutoCloseable {
         var bound = new ServerBootstrap()
                 .group(loop)
                 .channel(NioServerSocketChannel.class)
+                .option(ChannelOption.SO_BACKLOG, BACKLOG)
                 .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BYTES)
                 // Heap buffers: with a pool of direct ones, each connection would get its own copy of a large answer.
                 .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false))
