@@ -149,10 +149,11 @@ public record StateLimits(long heapBytes) {
     public Optional<String> refusal(ControlState state, ControlEntry entry) {
         // A sentinel that joins has a vote already, so it must fit into a state that clients have filled.
         var limits = entry.hasJoin() ? new StateLimits(heapBytes + heapBytes / 16) : this;
+        int serializedBytesMax = entry.hasJoin() ? SERIALIZED_BYTES_MAX : SERIALIZED_BYTES_MAX / 16 * 15;
         return invalidField(entry).or(() -> excessOfEntry(entry)).or(() -> {
             var before = state.snapshot();
             var after = state.apply(entry).state().snapshot();
-            return limits.excess(before, after, entry, SERIALIZED_BYTES_MAX)
+            return limits.excess(before, after, entry, serializedBytesMax)
                     .or(() -> excessOfShard(new Growth(before, after)))
                     .or(() -> refusalByNodes(after)
                             .filter(_ -> refusalByNodes(before).isEmpty()));
