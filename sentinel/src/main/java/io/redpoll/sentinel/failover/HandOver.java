@@ -15,11 +15,14 @@ import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The first half of a planned change of the master: writes are paused until the successor has the whole journal. The
@@ -112,8 +115,7 @@ final class HandOver {
     /// Such a replica would win the election by its epoch. The supervisor soon makes it follow the master again.
     private boolean hasDivergedReplica(Shard shard) {
         return shard.epoch() > 0
-                && shard.replicas().stream()
-                        .flatMap(replica -> status(shard, replica).stream())
+                && statuses(shard, shard.replicas().stream()).values().stream()
                         .anyMatch(status -> Diagnosis.dataEpoch(status) > shard.epoch());
     }
 
@@ -132,20 +134,7 @@ final class HandOver {
     }
 
     private boolean prepareForced(Shard shard) {
-        var answers = new ConcurrentHashMap<String, StatusReply>();
-        var asked = shard.nodes().stream()
-                .map(node -> Thread.ofVirtual()
-                        .start(() -> status(shard, node)
-                                .filter(status -> status.getNodeId().equals(node.getId()))
-                                .ifPresent(status -> answers.put(node.getId(), status))))
-                .toList();
-        try {
-            for (var thread : asked) {
-                thread.join();
-            }
-        } catch (InterruptedException end) {
-            Thread.currentThread().interrupt();
-        }
+        var answers = statuses(shard, shard.nodes().stream());
         var choice = ForcedMasterSelection.of(shard, answers, isWanted() ? request.getNodeId() : null);
         successor = choice.successor();
         if (successor == null) {
@@ -159,9 +148,9 @@ final class HandOver {
     /// Chooses the successor. Asks the replicas again, because one that was down may have started since the last
     /// heartbeat.
     private Optional<NodeEntry> choose(Shard shard) {
-        var candidates = shard.replicas().stream()
-                .filter(replica -> !isWanted() || replica.getId().equals(request.getNodeId()))
-                .flatMap(replica -> status(shard, replica).stream())
+        var asked = shard.replicas().stream()
+                .filter(replica -> !isWanted() || replica.getId().equals(request.getNodeId()));
+        var candidates = statuses(shard, asked).values().stream()
                 .filter(StatusReply::getCaughtUp)
                 .filter(status -> !shard.isUnrelated(status.getShardId()))
                 .filter(status -> isWanted() || ReplicaPriority.isEligible(status, shard))
@@ -184,6 +173,18 @@ final class HandOver {
                         .thenComparingLong(status -> status.getPosition().getOffset()));
     }
 
+    /// The replies by id, in the order of the nodes. Asks all at once, because a failover waits for this hand-over.
+    private Map<String, StatusReply> statuses(Shard shard, Stream<NodeEntry> nodes) {
+        var calls = nodes.map(node -> CompletableFuture.supplyAsync(
+                        () -> status(shard, node)
+                                .filter(status -> status.getNodeId().equals(node.getId())),
+                        Thread::startVirtualThread))
+                .toList();
+        var replies = new LinkedHashMap<String, StatusReply>();
+        calls.forEach(call -> call.join().ifPresent(status -> replies.put(status.getNodeId(), status)));
+        return replies;
+    }
+
     /// Asks no node of a shard that was removed or has shrunk, because it does not count towards the limits any more.
     private Optional<StatusReply> status(Shard shard, NodeEntry node) {
         if (state.get()
@@ -201,9 +202,7 @@ final class HandOver {
 
     private long countComplete(Shard shard) {
         var voters = shard.voters();
-        return shard.nodes().stream()
-                .filter(node -> voters.contains(node.getId()))
-                .flatMap(node -> status(shard, node).stream())
+        return statuses(shard, shard.nodes().stream().filter(node -> voters.contains(node.getId()))).values().stream()
                 .filter(StatusReply::getCaughtUp)
                 .count();
     }
