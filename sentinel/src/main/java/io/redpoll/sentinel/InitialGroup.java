@@ -54,9 +54,10 @@ public record InitialGroup(
     public interface AddressSearch {
         AddressSearch NONE = (_, _, _) -> Optional.empty();
 
+        /// Returns the address to announce; empty to keep the present one.
+        ///
         /// @param members the hosts of the other members
         /// @param nodes the hosts of the monitored nodes, the best hints first
-        /// @return empty to keep the present address
         Optional<Member> find(Member present, List<String> members, List<String> nodes);
     }
 
