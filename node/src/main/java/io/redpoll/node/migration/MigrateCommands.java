@@ -16,6 +16,7 @@ import io.redpoll.proto.process.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -27,6 +28,9 @@ public final class MigrateCommands implements Family {
     private static final int OPTIONS_AT = 6;
     private static final int PORT_MAX = 65_535;
     private static final long DEFAULT_TIMEOUT_MS = 1000;
+
+    /// A migration outlasts its client, and nothing else ends one whose target is silent.
+    private static final long TIMEOUT_MS_MAX = TimeUnit.MINUTES.toMillis(5);
 
     /// The approximate heap memory of a migration, without the names of its keys.
     private static final int MIGRATION_BYTES = 256 << 10;
@@ -183,7 +187,7 @@ public final class MigrateCommands implements Family {
                 new KeyMigrator.Address(host, (int) port),
                 call.session().db(),
                 database,
-                timeoutMs <= 0 ? DEFAULT_TIMEOUT_MS : Math.min(timeoutMs, Integer.MAX_VALUE),
+                timeoutMs <= 0 ? DEFAULT_TIMEOUT_MS : Math.min(timeoutMs, TIMEOUT_MS_MAX),
                 copy,
                 replace,
                 credentials,
