@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import io.grpc.Status;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.AssignSlots;
@@ -23,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
@@ -123,6 +125,31 @@ class SilentMasterTest {
     /// Its thread would keep the whole sentinel in the heap.
     @Test
     void electionThatWaitsForALeaseEndsWithItsSentinel(@TempDir Path directory) throws IOException {
+        appointDuringLongLease();
+        var dump = directory.resolve("threads");
+        assertTrue(hasElectionThread(dump));
+
+        sentinels.stop(0);
+
+        Await.until("the election ends", () -> !hasElectionThread(dump));
+    }
+
+    @Test
+    void masterThatReturnsEndsTheWaitForItsLease() {
+        var requests = new AtomicInteger();
+        master.beforePromise(() -> {
+            if (requests.incrementAndGet() == 1) {
+                throw Status.UNAVAILABLE.asRuntimeException();
+            }
+        });
+        appointDuringLongLease();
+
+        master.resume();
+
+        Await.until("failover", replica::leads);
+    }
+
+    private void appointDuringLongLease() {
         replica.beforePromise(() -> {
             master.terms =
                     master.terms.toBuilder().setDurationMs(Integer.MAX_VALUE).build();
@@ -132,12 +159,6 @@ class SilentMasterTest {
         Await.until(
                 "the appointment",
                 () -> sentinels.map().getShards(0).getMaster().equals(replica.id()));
-        var dump = directory.resolve("threads");
-        assertTrue(hasElectionThread(dump));
-
-        sentinels.stop(0);
-
-        Await.until("the election ends", () -> !hasElectionThread(dump));
     }
 
     private static boolean hasElectionThread(Path dump) {

@@ -177,6 +177,9 @@ public final class Election {
                 && (candidacy.isForced() || clock.nowNs() - leaseExpiryNs >= 0 || promises.haveMastersStopped())) {
             lead();
         }
+        if (phase == Phase.FENCING) {
+            promises.askReturnedMasters();
+        }
     }
 
     private void count() {

@@ -30,6 +30,9 @@ final class LeaseGrants implements Leases {
     /// A shorter lease could not be renewed in time.
     private static final int DURATION_MS_MIN = 500;
 
+    /// A node may lie about its lease, and an operator who shortens a long timeout must get a failover.
+    private static final int REPORTED_DURATION_MS_MAX = 60_000;
+
     // The terms list the other nodes of the shard, so its replicas get them only if it is small.
     private static final int REPLICA_TERMS_NODES_MAX = 100;
     private static final int REPLICA_TERMS_BYTES_MAX = 4 << 10;
@@ -258,7 +261,7 @@ final class LeaseGrants implements Leases {
         return mayLead.stream()
                 .map(health::lastObservation)
                 .filter(Objects::nonNull)
-                .mapToInt(last -> last.status().getLeaseMs())
+                .mapToInt(last -> Math.min(last.status().getLeaseMs(), REPORTED_DURATION_MS_MAX))
                 .reduce(durationMs(shard), Math::max);
     }
 }

@@ -67,8 +67,7 @@ final class Promises {
     /// Whether the election need not wait for more replies. A master that answers again meanwhile is asked as well, so
     /// that it can stay the master.
     boolean areCollected() {
-        boolean isEarly = clock.nowNs() - askedAtNs < TimeUnit.MILLISECONDS.toNanos(USUAL_MS_MAX);
-        if (!pending.isEmpty() && (isEarly || needsSlowNode())) {
+        if (!pending.isEmpty() && (hasAskedRecently() || needsSlowNode())) {
             return false;
         }
         if (!isMasterAsked && !isDown(shard.master())) {
@@ -76,6 +75,10 @@ final class Promises {
             return false;
         }
         return true;
+    }
+
+    private boolean hasAskedRecently() {
+        return clock.nowNs() - askedAtNs < TimeUnit.MILLISECONDS.toNanos(USUAL_MS_MAX);
     }
 
     /// The master is needed because it has the most data. Other nodes are needed if there is no winner without them.
@@ -94,9 +97,20 @@ final class Promises {
     /// Asks the nodes that have not answered. That makes a master step down, so call it only once another one is
     /// appointed.
     void askTheOthers() {
-        shard.nodes().stream()
-                .filter(node -> !replies.containsKey(node.getId()) && !pending.contains(node))
-                .forEach(node -> ask(node, USUAL_MS_MAX));
+        shard.nodes().stream().filter(this::isUnasked).forEach(node -> ask(node, USUAL_MS_MAX));
+    }
+
+    /// Asks the former masters that have returned since [#askTheOthers()], so that nobody waits for their leases.
+    void askReturnedMasters() {
+        if (!hasAskedRecently()) {
+            mayLead().stream()
+                    .filter(node -> isUnasked(node) && !isDown(node))
+                    .forEach(node -> ask(node, USUAL_MS_MAX));
+        }
+    }
+
+    private boolean isUnasked(NodeEntry node) {
+        return !replies.containsKey(node.getId()) && !pending.contains(node);
     }
 
     private void ask(NodeEntry node, int timeoutMs) {
