@@ -3,6 +3,8 @@ package io.redpoll.node.metrics;
 import com.google.gson.JsonPrimitive;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.process.LogFile;
+import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.proto.time.WarningThrottle;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -99,7 +101,8 @@ public final class RedisLogFormatter extends Formatter {
             }
         };
         output.setLevel(Level.ALL);
-        output.setFilter(entry -> !isAboutClosedConnection(entry));
+        var throttle = new WarningThrottle(MonotonicClock.SYSTEM);
+        output.setFilter(entry -> !isAboutClosedConnection(entry) && throttle.isLoggable(entry));
         root.addHandler(output);
         level(level);
         logUncaughtExceptions();

@@ -2,6 +2,8 @@ package io.redpoll.sentinel.event;
 
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.metrics.RedisLogFormatter;
+import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.proto.time.WarningThrottle;
 import java.io.PrintStream;
 import java.time.Clock;
 import java.util.logging.Formatter;
@@ -67,10 +69,13 @@ public final class SentinelLog implements EventLogger {
         var root = Logger.getLogger("");
         root.setLevel(Level.SEVERE);
         OURS.setLevel(Level.INFO);
+        var throttle = new WarningThrottle(MonotonicClock.SYSTEM);
         root.addHandler(new Handler() {
             @Override
             public void publish(LogRecord record) {
-                line(record);
+                if (throttle.isLoggable(record)) {
+                    line(record);
+                }
             }
 
             @Override
