@@ -8,10 +8,10 @@ import io.redpoll.node.metrics.RecentEntries;
 import io.redpoll.proto.file.PrivateFiles;
 import io.redpoll.proto.process.HeapAccount;
 import io.redpoll.proto.process.HeapBudget;
-import java.io.BufferedWriter;
+import io.redpoll.proto.time.LogThrottle;
+import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
-import java.io.Writer;
-import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -26,13 +26,16 @@ import org.jspecify.annotations.Nullable;
 
 /// The audit log: logins, refusals and administrative commands. Each line is a JSON object, without secrets.
 ///
-/// Event loops only put lines into a queue, which one thread writes to the file. If the disk is so slow that the queue
-/// is full, lines are dropped; the next line contains their number. Safe for any thread.
+/// Event loops only put lines into a queue, which one thread writes to the file. Lines are dropped if the disk is too
+/// slow or fails, or if there are too many refusals; the next line has their number. Safe for any thread.
 public final class AuditLog implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(AuditLog.class.getName());
 
     /// The heap size of a queued line, without its text.
     private static final int LINE_BYTES = 64;
+
+    /// Refusals need no rights, so they must not fill the disk. This is enough for about 800 usual lines.
+    static final int REFUSAL_CHARACTERS_PER_MINUTE_MAX = 128 << 10;
 
     /// Marks the end of the queue, for the writing thread.
     private static final String END = "";
@@ -42,6 +45,15 @@ public final class AuditLog implements AutoCloseable {
     private final HeapAccount heap = HeapBudget.LOGS.open(RecentEntries.BYTES_MAX);
     private final AtomicLong lost = new AtomicLong();
     private final @Nullable Thread thread;
+
+    // Separate, so that a client without a login cannot hide what users were refused.
+    private final LogThrottle refusedLogins = new LogThrottle(MonotonicClock.SYSTEM, REFUSAL_CHARACTERS_PER_MINUTE_MAX);
+    private final LogThrottle refusals = new LogThrottle(MonotonicClock.SYSTEM, REFUSAL_CHARACTERS_PER_MINUTE_MAX);
+
+    private final LogThrottle writeErrors = new LogThrottle(MonotonicClock.SYSTEM);
+
+    /// Whether the file ends within a line. Used by the writing thread.
+    private boolean isTorn;
 
     /// An audit log that writes nothing.
     public AuditLog() {
@@ -53,9 +65,8 @@ public final class AuditLog implements AutoCloseable {
     /// @throws IOException if the file cannot be opened
     public AuditLog(Path path, Clock clock) throws IOException {
         this.clock = clock;
-        var writer = new BufferedWriter(Channels.newWriter(
-                PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND), StandardCharsets.UTF_8));
-        thread = Thread.ofPlatform().name("audit-log").daemon().start(() -> write(writer));
+        var file = PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        thread = Thread.ofPlatform().name("audit-log").daemon().start(() -> write(file));
     }
 
     public boolean isOn() {
@@ -67,7 +78,11 @@ public final class AuditLog implements AutoCloseable {
         if (isOn()) {
             var entry = entry(isAdmitted ? "login" : "login-refused", client);
             entry.addProperty("user", text(user));
-            add(entry);
+            if (isAdmitted) {
+                add(entry.toString());
+            } else {
+                addIfAllowed(entry.toString(), refusedLogins);
+            }
         }
     }
 
@@ -77,7 +92,7 @@ public final class AuditLog implements AutoCloseable {
             var entry = entry("refusal", client);
             entry.addProperty("reason", denial.reason().word());
             entry.addProperty("object", text(denial.object()));
-            add(entry);
+            addIfAllowed(entry.toString(), refusals);
         }
     }
 
@@ -90,7 +105,7 @@ public final class AuditLog implements AutoCloseable {
             var command = new JsonArray();
             words.forEach(word -> command.add(new String(word, StandardCharsets.UTF_8)));
             entry.add("command", command);
-            add(entry);
+            add(entry.toString());
         }
     }
 
@@ -108,8 +123,15 @@ public final class AuditLog implements AutoCloseable {
         return new String(latin.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
-    private void add(JsonObject entry) {
-        var line = entry.toString();
+    private void addIfAllowed(String line, LogThrottle throttle) {
+        if (throttle.tryAcquire(line.length())) {
+            add(line);
+        } else {
+            lost.incrementAndGet();
+        }
+    }
+
+    private void add(String line) {
         if (heap.tryCharge(bytesOf(line))) {
             lines.add(line);
         } else {
@@ -121,24 +143,45 @@ public final class AuditLog implements AutoCloseable {
         return LINE_BYTES + 2L * line.length();
     }
 
-    private void write(Writer writer) {
-        try (writer) {
+    private void write(FileChannel file) {
+        try (file) {
             for (var line = lines.take(); !line.equals(END); line = lines.take()) {
                 heap.release(bytesOf(line));
-                writer.append(line).append('\n');
-                long missing = lost.getAndSet(0);
-                if (missing > 0) {
-                    writer.append("{\"event\":\"lost\",\"lines\":" + missing + "}\n");
-                }
-                if (lines.isEmpty()) {
-                    writer.flush();
+                writeLostCount(file);
+                if (!tryWrite(file, line)) {
+                    lost.incrementAndGet();
                 }
             }
+            writeLostCount(file);
         } catch (IOException e) {
-            LOG.log(Level.SEVERE, "Cannot write the audit log; auditing has stopped: " + e.getMessage(), e);
+            LOG.log(Level.SEVERE, "Cannot close the audit log: {0}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private void writeLostCount(FileChannel file) {
+        long missing = lost.get();
+        if (missing > 0 && tryWrite(file, "{\"event\":\"lost\",\"lines\":" + missing + "}")) {
+            lost.addAndGet(-missing);
+        }
+    }
+
+    private boolean tryWrite(FileChannel file, String line) {
+        var bytes = StandardCharsets.UTF_8.encode((isTorn ? "\n" : "") + line + "\n");
+        try {
+            while (bytes.hasRemaining()) {
+                file.write(bytes);
+            }
+        } catch (IOException e) {
+            if (writeErrors.tryAcquire()) {
+                LOG.log(Level.SEVERE, "Cannot write the audit log, so lines are lost: {0}", e.getMessage());
+            }
+        }
+        if (bytes.position() > 0) {
+            isTorn = bytes.get(bytes.position() - 1) != '\n';
+        }
+        return !bytes.hasRemaining();
     }
 
     /// Returns when all lines are written.
@@ -150,7 +193,7 @@ public final class AuditLog implements AutoCloseable {
         try {
             lines.add(END);
             thread.join();
-            lines.clear(); // not empty after a write error
+            lines.clear(); // clients may have added more after the end
             heap.release(heap.usedBytes());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

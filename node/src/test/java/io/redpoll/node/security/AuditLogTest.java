@@ -2,6 +2,7 @@ package io.redpoll.node.security;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -12,17 +13,25 @@ import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.RecentEntries;
+import io.redpoll.node.server.LogWatch;
 import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.resp.RespWriter;
+import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class AuditLogTest {
+    private final Session session =
+            new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
+
     @Test
     void itHasLoginsRefusalsAndAdministrativeCommandsWithoutSecrets(@TempDir Path directory) throws IOException {
         var file = directory.resolve("audit.json");
@@ -58,16 +67,64 @@ class AuditLogTest {
     }
 
     @Test
-    void queueIsLimitedAndClosesAfterAWriteError() throws IOException {
-        var log = new AuditLog(Path.of("/dev/full"), Clock.SYSTEM);
-        var session =
-                new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
-        long before = HeapBudget.LOGS.usedBytes();
-        for (int i = 0; i < 20_000; i++) {
-            log.login(session, "u".repeat(500), /* isAdmitted= */ false);
+    void queueIsLimitedAndClosesAfterAWriteError(@TempDir Path directory) throws Exception {
+        var pipe = pipe(directory);
+        AuditLog log;
+        try (var _ = new RandomAccessFile(pipe.toFile(), "rw")) { // never reads
+            log = new AuditLog(pipe, Clock.SYSTEM);
+            long before = HeapBudget.LOGS.usedBytes();
+            for (int i = 0; i < 20_000; i++) {
+                log.login(session, "u".repeat(500), /* isAdmitted= */ true);
+            }
+            assertTrue(HeapBudget.LOGS.usedBytes() - before < 2 * RecentEntries.BYTES_MAX);
         }
-        assertTrue(HeapBudget.LOGS.usedBytes() - before < 2 * RecentEntries.BYTES_MAX);
         assertTimeoutPreemptively(Duration.ofSeconds(10), log::close);
+    }
+
+    @Test
+    void auditingContinuesAfterAWriteError(@TempDir Path directory) throws Exception {
+        var pipe = pipe(directory);
+        AuditLog log;
+        try (var _ = new RandomAccessFile(pipe.toFile(), "rw")) {
+            log = new AuditLog(pipe, Clock.SYSTEM);
+        }
+        try (var errors = new LogWatch()) {
+            log.login(session, "first", /* isAdmitted= */ true);
+            Await.until("the write fails", () -> errors.text().contains("Cannot write the audit log"));
+        }
+        try (var reader = Files.newInputStream(pipe)) {
+            log.login(session, "second", /* isAdmitted= */ true);
+            log.close();
+
+            assertLinesMatch(
+                    List.of("{\"event\":\"lost\",\"lines\":1}", ".*second.*"),
+                    new String(reader.readAllBytes(), StandardCharsets.UTF_8)
+                            .lines()
+                            .toList());
+        }
+    }
+
+    private static Path pipe(Path directory) throws Exception {
+        var pipe = directory.resolve("pipe");
+        assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+        return pipe;
+    }
+
+    @Test
+    void floodOfRefusedLoginsIsCountedInsteadOfWritten(@TempDir Path directory) throws IOException {
+        var file = directory.resolve("audit.json");
+        try (var log = new AuditLog(file, Clock.SYSTEM)) {
+            for (int i = 0; i < 2_000; i++) {
+                log.login(session, "u".repeat(500), /* isAdmitted= */ false);
+            }
+        }
+
+        long attempts = Files.readAllLines(file).stream()
+                .map(line -> JsonParser.parseString(line).getAsJsonObject())
+                .mapToLong(entry -> entry.has("lines") ? entry.get("lines").getAsLong() : 1)
+                .sum();
+        assertEquals(2_000, attempts);
+        assertTrue(Files.size(file) < 2 * AuditLog.REFUSAL_CHARACTERS_PER_MINUTE_MAX);
     }
 
     @Test
