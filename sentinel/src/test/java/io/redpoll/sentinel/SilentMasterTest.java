@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
-import io.grpc.Status;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.AssignSlots;
@@ -24,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
@@ -136,12 +134,7 @@ class SilentMasterTest {
 
     @Test
     void masterThatReturnsEndsTheWaitForItsLease() {
-        var requests = new AtomicInteger();
-        master.beforePromise(() -> {
-            if (requests.incrementAndGet() == 1) {
-                throw Status.UNAVAILABLE.asRuntimeException();
-            }
-        });
+        master.loseNextPromise(); // in case the first request arrives only after the master has returned
         appointDuringLongLease();
 
         master.resume();
