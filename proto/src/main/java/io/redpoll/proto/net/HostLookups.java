@@ -3,7 +3,6 @@ package io.redpoll.proto.net;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
@@ -11,15 +10,12 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -34,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A lookup blocks a platform thread, cannot be interrupted, and takes ten seconds or more if a DNS server is silent.
 /// So all callers share the lookup of a name, and further names wait in a queue for as long as a caller wants them.
-/// Names whose last lookup was slow leave some threads to the others. IP addresses need no lookup.
+/// While all threads are busy, a name that was found before keeps its last address, so that silent names do not make
+/// other hosts look down. IP addresses need no lookup.
 public final class HostLookups {
     private static final Executor THREADS = Executors.newCachedThreadPool(
             Thread.ofPlatform().name("host lookup").daemon().factory());
@@ -59,10 +56,8 @@ public final class HostLookups {
     /// Short, so that a host that comes back with another address is found soon.
     private static final int CACHE_SECONDS = 2;
 
-    private static final long SLOW_NS_MIN = TimeUnit.SECONDS.toNanos(2);
-
     /// More than the nodes of a sentinel with the default heap.
-    private static final int SLOW_NAMES_MAX = 4096;
+    private static final int KNOWN_NAMES_MAX = 2048;
 
     /// The system's resolver.
     @FunctionalInterface
@@ -73,13 +68,16 @@ public final class HostLookups {
     private final int runningMax;
     private final Resolver resolver;
     private final Executor threads;
-    private final MonotonicClock clock;
 
     /// Replaces the cache of the JDK, which has no limit.
     private final Cache<String, List<InetAddress>> recent = CacheBuilder.newBuilder()
             .maximumSize(CACHED_NAMES_MAX)
             .expireAfterWrite(Duration.ofSeconds(CACHE_SECONDS))
             .build();
+
+    /// The first address of each name whose last lookup has succeeded.
+    private final Cache<String, InetAddress> lastKnown =
+            CacheBuilder.newBuilder().maximumSize(KNOWN_NAMES_MAX).build();
 
     /// The callers that wait for each name that is queued or being looked up.
     @GuardedBy("this")
@@ -88,28 +86,10 @@ public final class HostLookups {
     @GuardedBy("this")
     private final SequencedSet<String> queue = new LinkedHashSet<>();
 
-    /// The names whose last lookup was slow.
-    private final Set<String> slowNames = Collections.newSetFromMap(CacheBuilder.newBuilder()
-            .maximumSize(SLOW_NAMES_MAX)
-            .<String, Boolean>build()
-            .asMap());
-
-    @GuardedBy("this")
-    private final SequencedSet<String> slowQueue = new LinkedHashSet<>();
-
-    /// The names from [#slowQueue] that are being looked up.
-    @GuardedBy("this")
-    private final Set<String> runningSlow = new HashSet<>();
-
     @GuardedBy("this")
     private int runningCount;
 
     public HostLookups(int runningMax, Resolver resolver, Executor threads) {
-        this(runningMax, resolver, threads, MonotonicClock.SYSTEM);
-    }
-
-    HostLookups(int runningMax, Resolver resolver, Executor threads, MonotonicClock clock) {
-        this.clock = clock;
         this.runningMax = runningMax;
         this.resolver = resolver;
         this.threads = threads;
@@ -149,6 +129,10 @@ public final class HostLookups {
         try {
             return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(host)));
         } catch (IllegalArgumentException isName) {
+            var known = lastKnown.getIfPresent(host);
+            if (known != null && refreshLaterIfBusy(host)) {
+                return CompletableFuture.completedFuture(List.of(known));
+            }
             var result = new CompletableFuture<List<InetAddress>>();
             var _ = result.whenComplete((_, _) -> removeFinishedCallers(host));
             if (addCaller(host, result)) {
@@ -158,12 +142,22 @@ public final class HostLookups {
         }
     }
 
+    /// Returns false if a thread is free.
+    private synchronized boolean refreshLaterIfBusy(String name) {
+        boolean isBusy = runningCount == runningMax;
+        if (isBusy && !callers.containsKey(name)) {
+            callers.put(name, new ArrayList<>());
+            queue.add(name);
+        }
+        return isBusy;
+    }
+
     /// Returns true if another thread must be started.
     private synchronized boolean addCaller(String name, CompletableFuture<List<InetAddress>> result) {
         boolean isNew = !callers.containsKey(name);
         callers.computeIfAbsent(name, _ -> new ArrayList<>()).add(result);
         if (isNew) {
-            (slowNames.contains(name) ? slowQueue : queue).add(name);
+            queue.add(name);
         }
         if (!isNew || runningCount == runningMax) {
             return false;
@@ -174,8 +168,7 @@ public final class HostLookups {
 
     private synchronized void removeFinishedCallers(String name) {
         var waiting = callers.get(name);
-        boolean isUnwanted = waiting != null && waiting.removeIf(CompletableFuture::isDone) && waiting.isEmpty();
-        if (isUnwanted && (queue.remove(name) || slowQueue.remove(name))) {
+        if (waiting != null && waiting.removeIf(CompletableFuture::isDone) && waiting.isEmpty() && queue.remove(name)) {
             callers.remove(name);
         }
     }
@@ -184,8 +177,10 @@ public final class HostLookups {
         for (var name = nextName(); name != null; name = nextName()) {
             try {
                 var addresses = addressesOf(name);
+                lastKnown.put(name, addresses.getFirst());
                 takeCallers(name).forEach(result -> result.complete(addresses));
             } catch (UnknownHostException | RuntimeException failed) {
+                lastKnown.invalidate(name);
                 takeCallers(name).forEach(result -> result.completeExceptionally(failed));
             }
         }
@@ -194,7 +189,7 @@ public final class HostLookups {
     private List<InetAddress> addressesOf(String name) throws UnknownHostException {
         var addresses = recent.getIfPresent(name);
         if (addresses == null) {
-            addresses = Stream.of(askResolver(name))
+            addresses = Stream.of(resolver.addressesOf(name))
                     .collect(Collectors.groupingBy(InetAddress::getClass, LinkedHashMap::new, Collectors.toList()))
                     .values()
                     .stream()
@@ -205,35 +200,16 @@ public final class HostLookups {
         return addresses;
     }
 
-    private InetAddress[] askResolver(String name) throws UnknownHostException {
-        long beganNs = clock.nowNs();
-        try {
-            return resolver.addressesOf(name);
-        } finally {
-            if (clock.nowNs() - beganNs >= SLOW_NS_MIN) {
-                slowNames.add(name);
-            } else {
-                slowNames.remove(name);
-            }
-        }
-    }
-
     /// Returns null if the thread must end.
     private synchronized @Nullable String nextName() {
-        if (!queue.isEmpty()) {
-            return queue.removeFirst();
-        }
-        if (slowQueue.isEmpty() || runningSlow.size() >= Math.max(1, runningMax * 3 / 4)) {
+        if (queue.isEmpty()) {
             runningCount--;
             return null;
         }
-        var name = slowQueue.removeFirst();
-        runningSlow.add(name);
-        return name;
+        return queue.removeFirst();
     }
 
     private synchronized List<CompletableFuture<List<InetAddress>>> takeCallers(String name) {
-        runningSlow.remove(name);
         var waiting = callers.remove(name);
         return waiting == null ? List.of() : waiting;
     }

@@ -11,10 +11,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -54,30 +50,13 @@ class HostLookupsTest {
     }
 
     @Test
-    void slowNamesLeaveAThreadToTheOthers() throws IOException {
-        var nowNs = new AtomicLong();
-        var dnsTimeout = new CompletableFuture<Void>();
-        var isSilent = new AtomicBoolean();
-        HostLookups.Resolver resolver = name -> {
-            if (name.equals("real")) {
-                return new InetAddress[] {FOUND};
-            }
-            if (isSilent.get()) {
-                dnsTimeout.join();
-            }
-            nowNs.addAndGet(TimeUnit.SECONDS.toNanos(10));
-            throw new UnknownHostException(name);
-        };
-        var shared = new HostLookups(2, resolver, Thread::startVirtualThread, nowNs::get);
-        var dead = List.of("a", "b", "c");
-        dead.forEach(name -> assertThrows(UnknownHostException.class, () -> shared.resolve(name)));
-        isSilent.set(true);
-        var results = dead.stream().map(shared::lookUp).toList();
+    void knownNameKeepsItsAddressWhileAllThreadsAreBusy() {
+        var _ = lookups.lookUp("known");
+        threads.removeFirst().run();
+        var others = Stream.of("a", "b", "c").map(lookups::lookUp).toList();
 
-        assertEquals(FOUND, shared.resolve("real", 1, 10_000).getAddress());
-
-        dnsTimeout.complete(null);
-        results.forEach(result -> assertThrows(CompletionException.class, result::join));
+        assertEquals(List.of(FOUND), lookups.lookUp("known").resultNow());
+        assertTrue(others.stream().noneMatch(CompletableFuture::isDone));
     }
 
     @Test
