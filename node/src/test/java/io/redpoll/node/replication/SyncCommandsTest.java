@@ -473,10 +473,15 @@ class SyncCommandsTest {
 
     @Test
     void syncIsRefusedBehindALongReply() throws IOException {
-        try (var client = new TestClient(node().port())) {
-            var text = "x".repeat(20_000);
-            client.send("ECHO " + text, "SYNC");
-            assertEquals(text, client.read());
+        var node = node();
+        var other = peer(node);
+        try (var client = new TestClient(node.port())) {
+            // The sockets cannot buffer this reply, so it is pending until the client reads.
+            var text = "x".repeat(16 << 20);
+            client.send("ECHO " + text, "SYNC", "SET after 1");
+            Await.until("SYNC has run", () -> other.ask("EXISTS after").equals(":1"));
+
+            assertEquals(text.length(), String.valueOf(client.read()).length());
             assertEquals("ERR SYNC and PSYNC are invalid with pending output", client.read());
         }
     }
