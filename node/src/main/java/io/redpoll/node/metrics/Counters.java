@@ -60,9 +60,15 @@ public final class Counters {
     public void error(String code) {
         var count = errorsByCode.get(code);
         if (count == null) {
-            count = countOf(code.length() <= ERROR_CODE_LENGTH_MAX ? code : code.substring(0, ERROR_CODE_LENGTH_MAX));
+            count = countOf(truncate(code));
         }
         count.increment();
+    }
+
+    /// Keeps whole characters, because halves of surrogate pairs would give different metrics the same label.
+    private static String truncate(String code) {
+        var start = code.codePoints().limit(ERROR_CODE_LENGTH_MAX).toArray();
+        return new String(start, 0, start.length);
     }
 
     private synchronized LongAdder countOf(String code) {

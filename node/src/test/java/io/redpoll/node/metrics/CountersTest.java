@@ -37,6 +37,13 @@ class CountersTest {
     }
 
     @Test
+    void errorCodeIsNotCutInsideACharacter() {
+        var start = "E".repeat(63) + Character.toString(0x1F600);
+        counters.error(start + "more");
+        assertEquals(1, errorsOf(start));
+    }
+
+    @Test
     void threadsShareMostHistogramsAndLoseNoCall() {
         int commands = 100;
         var loops = List.of(counters.forLoop(), counters.forLoop());
