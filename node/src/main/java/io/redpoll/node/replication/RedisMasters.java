@@ -9,6 +9,7 @@ import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.tls.TlsContext;
 import java.io.IOException;
 import java.util.HexFormat;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -29,6 +30,9 @@ final class RedisMasters implements AutoCloseable {
 
     private static final int ID_BYTES = 20;
 
+    /// A server may claim to be a node, and still refuse UPGRADE. Each new link connects without a pause.
+    private static final long SWITCH_INTERVAL_NS_MIN = TimeUnit.SECONDS.toNanos(1);
+
     /// Matches the part of an "unknown command" error that repeats the command's arguments, which are user data.
     private static final String ARGUMENTS = "(?s), with args beginning with.*";
 
@@ -43,6 +47,7 @@ final class RedisMasters implements AutoCloseable {
     private final BiConsumer<MasterLink, Leader> found;
 
     private volatile TlsContext tls = new TlsContext();
+    private volatile long nextSwitchNs;
     private @Nullable MasterStreamApplier client;
     private long failures;
 
@@ -72,6 +77,7 @@ final class RedisMasters implements AutoCloseable {
         this.feeds = feeds;
         this.isMonitoredReplica = isMonitoredReplica;
         this.found = found;
+        this.nextSwitchNs = data.time().nowNs();
     }
 
     void tls(TlsContext context) {
@@ -97,7 +103,14 @@ final class RedisMasters implements AutoCloseable {
 
     /// Switches a link from PSYNC to gRPC, because a node has replaced a Redis server. If that node is empty, it does
     /// not get the permission to replace the data here.
+    ///
+    /// Does nothing within a second of the last switch, so the link must try again.
     void switchToGrpc(PsyncLink link, boolean hasKeys) {
+        long nowNs = data.time().nowNs();
+        if (nowNs - nextSwitchNs < 0) {
+            return;
+        }
+        nextSwitchNs = nowNs + SWITCH_INTERVAL_NS_MIN;
         var master = link.leader();
         var node = Leader.at(master.host(), master.port());
         replace(link, master.mayReplace() || hasKeys ? node : node.withoutReplacing());

@@ -13,7 +13,9 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// A fake master with Redis's replication protocol, whose stream the test writes.
 final class FakeRedis implements AutoCloseable {
@@ -22,6 +24,9 @@ final class FakeRedis implements AutoCloseable {
     private final ServerSocket server = new ServerSocket(Ports.take(), 10, InetAddress.getLoopbackAddress());
     private final BlockingQueue<Link> links = new LinkedBlockingQueue<>();
     private final List<Socket> sockets = new ArrayList<>();
+    private final List<Long> switchTimesNs = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean hasAnsweredReplconf = new AtomicBoolean();
+    private volatile boolean claimsToBeANode;
 
     FakeRedis() throws IOException {
         Thread.ofVirtual().start(this::accept);
@@ -29,6 +34,16 @@ final class FakeRedis implements AutoCloseable {
 
     int port() {
         return server.getLocalPort();
+    }
+
+    /// From now on, answers REPLCONF as a Redpoll node does, but still refuses UPGRADE.
+    void claimToBeANode() {
+        claimsToBeANode = true;
+    }
+
+    /// The value of `System.nanoTime()` for each change from PSYNC to gRPC so far.
+    List<Long> switchTimesNs() {
+        return List.copyOf(switchTimesNs);
     }
 
     /// A replica that has sent PSYNC.
@@ -103,8 +118,12 @@ final class FakeRedis implements AutoCloseable {
                 if (words.getFirst().equals("PSYNC")) {
                     links.add(new Link(socket, words.get(1), words.get(2)));
                 } else if (words.getFirst().equals("UPGRADE")) {
+                    if (hasAnsweredReplconf.getAndSet(false)) {
+                        switchTimesNs.add(System.nanoTime());
+                    }
                     socket.getOutputStream().write("-ERR unknown command 'UPGRADE'\r\n".getBytes(ISO_8859_1));
                 } else if (!words.get(1).equals("ACK")) {
+                    hasAnsweredReplconf.set(true);
                     socket.getOutputStream().write(reply(words.get(1)).getBytes(ISO_8859_1));
                 }
             }
@@ -113,7 +132,10 @@ final class FakeRedis implements AutoCloseable {
         }
     }
 
-    private static String reply(String option) {
+    private String reply(String option) {
+        if (claimsToBeANode) {
+            return "+OK\r\n";
+        }
         return switch (option) {
             case "listening-port", "ip-address", "capa" -> "+OK\r\n";
             default -> "-ERR Unrecognized REPLCONF option: " + option + "\r\n";

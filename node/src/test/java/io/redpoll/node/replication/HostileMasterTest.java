@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -328,6 +329,22 @@ class HostileMasterTest {
 
             Await.until("all is applied", () -> client.ask("GET done").equals("$1"));
             assertTrue(node.log().contains("the libraries take too much memory"), node.log());
+        }
+    }
+
+    @Test
+    void replicaPausesBetweenChangesOfTheProtocol() throws IOException {
+        try (var redis = new FakeRedis();
+                var node = start();
+                var client = new RespClient(node.port())) {
+            redis.claimToBeANode();
+            client.ask("REPLICAOF 127.0.0.1 " + redis.port());
+
+            Await.until(
+                    "it changes to gRPC four times", () -> redis.switchTimesNs().size() >= 4);
+
+            var timesNs = redis.switchTimesNs();
+            assertTrue(timesNs.get(3) - timesNs.get(0) >= TimeUnit.SECONDS.toNanos(1), timesNs.toString());
         }
     }
 }
