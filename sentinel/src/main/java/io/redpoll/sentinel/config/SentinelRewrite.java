@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -101,8 +100,8 @@ public final class SentinelRewrite {
     /// The keys that the file had when it was last read, and those that were then to be written.
     private final Set<Key> keysInFile = new HashSet<>();
 
-    /// The length of the lines about each master.
-    private final Map<String, Long> charsByMaster = new HashMap<>();
+    /// The length of the lines about masters, also of those that the file had at the start.
+    private final Map<Key, Long> charsByKey = new HashMap<>();
 
     /// The masters of the last state, by name. Most entries change only one, and the group waits while they are noted.
     private Map<String, Master> described = Map.of();
@@ -120,7 +119,16 @@ public final class SentinelRewrite {
 
     SentinelRewrite(ConfigLines lines) {
         path = lines.file();
-        lines.lines().forEach(line -> keysInFile.add(key(line.words())));
+        for (var line : lines.lines()) {
+            var words = line.words();
+            var key = key(words);
+            keysInFile.add(key);
+            if (lines.isInMainFile(line) && isAbout(key, key.name())) {
+                long chars = chars(key, List.of(words.subList(key.words().size(), words.size())));
+                charsByKey.merge(key, chars, Long::sum);
+                describedChars += chars;
+            }
+        }
         setElsewhere = lines.lines().stream()
                 .filter(line -> !lines.isInMainFile(line))
                 .map(line -> key(line.words()))
@@ -215,8 +223,8 @@ public final class SentinelRewrite {
     public synchronized void remove(String master) {
         removed.add(master);
         checksumsByMaster.remove(master);
-        describedChars -= charsByMaster.getOrDefault(master, 0L);
-        charsByMaster.remove(master);
+        charsByKey.keySet().removeIf(key -> isAbout(key, master));
+        describedChars = charsByKey.values().stream().mapToLong(Long::longValue).sum();
         described = Map.of(); // lines that were too long may fit now
         wanted.keySet().removeIf(key -> isAbout(key, master));
         countRemoval(master);
@@ -277,7 +285,7 @@ public final class SentinelRewrite {
                 .toList();
         byDirective.compute("known-replica", (directive, _) -> orPresent(directive, name, replicas));
         byDirective.compute("known-sentinel", (directive, _) -> orPresent(directive, name, sentinels));
-        if (tryReserve(name, byDirective.values())) {
+        if (tryReserve(name, byDirective)) {
             byDirective.forEach((directive, lines) -> setLines(List.of(SENTINEL, directive, name), lines));
             checksumsByMaster.put(name, checksums);
         }
@@ -289,23 +297,30 @@ public final class SentinelRewrite {
     }
 
     /// Returns false if the lines of a master do not fit.
-    private boolean tryReserve(String master, Collection<List<List<String>>> directives) {
-        long keyChars = 32 + writtenLength(master);
-        long chars = 0;
-        for (var lines : directives) {
-            chars += keyChars * Math.max(1, lines.size());
-            chars += lines.stream()
-                    .flatMap(List::stream)
-                    .mapToLong(SentinelRewrite::writtenLength)
-                    .sum();
+    private boolean tryReserve(String master, Map<String, List<List<String>>> byDirective) {
+        var needed = new HashMap<Key, Long>();
+        long total = describedChars;
+        for (var directive : byDirective.entrySet()) {
+            var key = Key.of(SENTINEL, directive.getKey(), master);
+            long chars = chars(key, directive.getValue());
+            needed.put(key, chars);
+            total += chars - charsByKey.getOrDefault(key, 0L);
         }
-        long total = describedChars - charsByMaster.getOrDefault(master, 0L) + chars;
         if (total > DESCRIBED_CHARS_MAX) {
             return false;
         }
         describedChars = total;
-        charsByMaster.put(master, chars);
+        charsByKey.putAll(needed);
         return true;
+    }
+
+    /// The length of a key's lines. A key without lines counts as one, because it is noted, too.
+    private static long chars(Key key, List<List<String>> lines) {
+        long valueChars = lines.stream()
+                .flatMap(List::stream)
+                .mapToLong(SentinelRewrite::writtenLength)
+                .sum();
+        return (32 + writtenLength(key.name())) * Math.max(1, lines.size()) + valueChars;
     }
 
     private static long writtenLength(String word) {

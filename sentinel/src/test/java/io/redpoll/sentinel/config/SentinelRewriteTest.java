@@ -2,6 +2,7 @@ package io.redpoll.sentinel.config;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.ConfigLines;
 import io.redpoll.proto.rpc.Configure;
@@ -115,6 +116,33 @@ class SentinelRewriteTest {
             state.getMapBuilder().addSentinelsBuilder().setHost(host).setPort(1);
         }
         assertEquals(0, Files.size(written(state)));
+    }
+
+    @Test
+    void linesFromBeforeARestartCountTowardsTheLimit() throws Exception {
+        var path = written(stateWithOverHalfOfTheLimit("before"));
+        var before = Files.readString(path);
+        assertTrue(before.contains("sentinel monitor before "));
+
+        var restarted = new SentinelRewrite(ConfigLines.of(List.of(path.toString())));
+        restarted.describe(new ControlState(stateWithOverHalfOfTheLimit("after").build()), "self");
+        restarted.write();
+
+        assertEquals(before.length(), Files.size(path));
+    }
+
+    private static ControlSnapshot.Builder stateWithOverHalfOfTheLimit(String master) {
+        var state = ControlSnapshot.newBuilder();
+        addMaster(state, master, 1);
+        var host = "\0".repeat(10_000);
+        for (long chars = 0; chars <= StateLimits.PROCESS.heapBytes() / 64; chars += 4L * host.length()) {
+            state.getMapBuilder()
+                    .addSentinelsBuilder()
+                    .setId("id")
+                    .setHost(host)
+                    .setPort(1);
+        }
+        return state;
     }
 
     private static Monitored.Builder addMaster(ControlSnapshot.Builder state, String name, int port) {
