@@ -19,7 +19,8 @@ public record HostAndPort(String host, int port) {
     public static boolean isValid(String host, int port) {
         return !host.isEmpty()
                 && host.length() <= HOST_LENGTH_MAX
-                && host.chars().noneMatch(next -> next <= ' ' || next == '"' || next == '\'')
+                && host.chars()
+                        .noneMatch(next -> next <= ' ' || Character.isWhitespace(next) || next == '"' || next == '\'')
                 && port >= 0
                 && port <= 65535;
     }

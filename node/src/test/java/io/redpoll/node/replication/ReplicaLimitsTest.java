@@ -261,6 +261,7 @@ class ReplicaLimitsTest {
                 var peer = new TestPeer(node.port());
                 var client = new RespClient(node.port())) {
             assertEquals("-ERR Invalid master host", client.ask("REPLICAOF \"a\\nb\" 1"));
+            assertEquals("-ERR Invalid master host", client.ask("REPLICAOF \"\\xe2\\x80\\x83\" 1")); // an em space
             var promise = PromiseRequest.newBuilder().setEpoch(Long.MAX_VALUE);
             assertFalse(peer.shard().promise(promise.build()).getGranted());
             var follow = FollowRequest.newBuilder().setEpoch(9).setLeaderHost("a\nb");
