@@ -107,20 +107,7 @@ public final class KeyCommands implements Family {
 
     /// Replies with the type's name; `none` if there is no key.
     void type(Call call) {
-        call.reply().simple(nameOf(call.keys().type(call.at(1))));
-    }
-
-    static String nameOf(int type) {
-        return switch (type) {
-            case Type.NONE -> "none";
-            case Type.STRING -> "string";
-            case Type.LIST -> "list";
-            case Type.SET -> "set";
-            case Type.SORTED_SET -> "zset";
-            case Type.HASH -> "hash";
-            case Type.STREAM -> "stream";
-            default -> throw new IllegalArgumentException("type " + type);
-        };
+        call.reply().simple(Type.name(call.keys().type(call.at(1))));
     }
 
     final Command rename = writes("rename key newkey:key")

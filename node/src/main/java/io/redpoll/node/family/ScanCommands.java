@@ -21,7 +21,6 @@ public final class ScanCommands implements Family {
 
     private static final int STEPS_FOR_A_KEY = 2;
 
-    private static final int[] TYPES = {Type.STRING, Type.LIST, Type.SET, Type.SORTED_SET, Type.HASH, Type.STREAM};
     static final int ANY_TYPE = -2;
     private static final int UNKNOWN_TYPE = -3;
 
@@ -53,12 +52,8 @@ public final class ScanCommands implements Family {
 
     /// The type code for a type name. An unknown name gets a code that matches no key.
     static int typeOf(Slice name) {
-        for (int type : TYPES) {
-            if (name.is(KeyCommands.nameOf(type))) {
-                return type;
-            }
-        }
-        return UNKNOWN_TYPE;
+        int type = Type.named(name);
+        return type == Type.NONE ? UNKNOWN_TYPE : type;
     }
 
     final Command keys = reads("keys pattern")

@@ -401,6 +401,17 @@ final class ChunkChain {
         return chunk == 0 ? 0 : from + count;
     }
 
+    /// The memory of all chunks. Only the first `samples` chunks are measured.
+    static long bytes(long home, long samples) {
+        long bytes = 0;
+        long sampled = 0;
+        for (long chunk = head(home); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
+            bytes += SizeClass.round(ListChunk.bytes(chunk));
+            sampled++;
+        }
+        return SizeEstimate.of(bytes, sampled, chunks(home));
+    }
+
     /// Frees a chain with all its elements.
     static void free(SlabCache cache, long home) {
         long chunk = head(home);

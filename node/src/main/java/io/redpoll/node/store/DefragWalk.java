@@ -117,24 +117,24 @@ final class DefragWalk {
             keysMoved++;
             Segment.exchange(cell, moved);
         }
-        int encoding = KeyRecord.encoding(moved);
-        if (encoding < Encoding.TABLE) {
+        if (!Encoding.isExternal(KeyRecord.encoding(moved))) {
             return;
         }
+        int kind = KeyRecord.kind(moved);
         long value = KeyRecord.valueAddress(moved);
-        if (!ExternalValues.isLarge(encoding, value)) {
-            moveAtOnce(encoding, value);
+        if (!ExternalValues.isLarge(kind, value)) {
+            moveAtOnce(kind, value);
         } else if (KeyRecord.keyLength(moved) <= COPIED_KEY_BYTES_MAX) {
             large.add(copyOfKey(moved));
         } else {
-            keyspace.holdForLong(KeyRecord.key(moved, new Slice()).slot(), () -> moveAtOnce(encoding, value));
+            keyspace.holdForLong(KeyRecord.key(moved, new Slice()).slot(), () -> moveAtOnce(kind, value));
         }
     }
 
-    private void moveAtOnce(int encoding, long value) {
+    private void moveAtOnce(int kind, long value) {
         long position = 0;
         do {
-            position = values.step(encoding, value, position);
+            position = ExternalValues.move(values, kind, value, position);
         } while (position != 0);
     }
 
@@ -147,17 +147,17 @@ final class DefragWalk {
 
     private void moveLarge(int slot, Slice key, BooleanSupplier stop) {
         long position = 0;
-        int encoding = 0;
+        int kind = 0;
         do {
             keyspace.locks().lock(slot);
             try {
                 long record = table.find(key);
                 // A position means nothing to a value of another kind, which the key may have by now.
-                if (record == 0 || (position != 0 && KeyRecord.encoding(record) != encoding)) {
+                if (record == 0 || (position != 0 && KeyRecord.kind(record) != kind)) {
                     break;
                 }
-                encoding = KeyRecord.encoding(record);
-                position = values.step(encoding, KeyRecord.valueAddress(record), position);
+                kind = KeyRecord.kind(record);
+                position = ExternalValues.move(values, kind, KeyRecord.valueAddress(record), position);
             } finally {
                 keyspace.locks().unlock(slot);
             }

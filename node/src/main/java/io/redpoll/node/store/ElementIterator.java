@@ -115,7 +115,7 @@ public final class ElementIterator {
     /// Whether the value takes more memory than this outside its key's record. Exact, because a sample would miss a few
     /// large elements. The time is proportional to `bytes` at most.
     public boolean isLargerThan(long bytes) {
-        return ExternalValues.isLargerThan(encoding, value, bytes);
+        return ExternalValues.isLargerThan(Encoding.kind(type, encoding), value, bytes);
     }
 
     /// Limits the iteration to some elements, before it begins. The value must not be packed or a stream.

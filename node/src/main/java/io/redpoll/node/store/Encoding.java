@@ -39,6 +39,11 @@ final class Encoding {
         return type | (encoding << SHIFT);
     }
 
+    /// Whether values with this encoding point to blocks outside their record.
+    static boolean isExternal(int encoding) {
+        return encoding >= TABLE && encoding != EDITED;
+    }
+
     static int type(int kind) {
         return kind & 15;
     }

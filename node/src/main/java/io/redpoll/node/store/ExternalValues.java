@@ -1,18 +1,17 @@
 package io.redpoll.node.store;
 
-import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
 
-/// Measures, copies and frees the parts of values that are stored outside their keys' records.
+/// Measures, copies, moves and frees the parts of values that are stored outside their keys' records, by asking their
+/// [ValueType]. Values that have no such parts, such as all strings, cost no call.
+///
+/// A `kind` is [a type and an encoding][Encoding#kind(int, int)].
 final class ExternalValues {
-    /// Values with more elements than this are freed in the background, and moved in steps.
+    /// Values with more blocks than this are freed in the background, and moved in steps.
     private static final int HERE_MAX = 512;
 
-    private static final int ENTRIES_OF_A_CHUNK = 100;
-
     /// The smallest block, and the pointer to it.
-    private static final int ELEMENT_BYTES_MIN = 16;
+    private static final int BLOCK_BYTES_MIN = 16;
 
     private final SlabCache cache;
     private final Reclaimer reclaimer;
@@ -25,123 +24,70 @@ final class ExternalValues {
     /// Frees the data that a record's value refers to; the value is invalid afterwards. The record itself stays. Large
     /// values are freed in the background.
     void free(long record) {
-        int encoding = KeyRecord.encoding(record);
-        if (encoding < Encoding.TABLE) {
+        int kind = KeyRecord.kind(record);
+        if (!isExternal(kind)) {
             return;
         }
         long value = KeyRecord.valueAddress(record);
-        if (isLarge(encoding, value)) {
-            reclaimer.reclaim(cache, encoding, value, KeyRecord.valueLength(record));
+        if (isLarge(kind, value)) {
+            reclaimer.reclaim(cache, kind, value, KeyRecord.valueLength(record));
         } else {
-            free(cache, encoding, value);
+            free(cache, kind, value);
         }
     }
 
     /// Like [#free(long)], but always at once.
     void freeHere(long record) {
-        free(cache, KeyRecord.encoding(record), KeyRecord.valueAddress(record));
+        free(cache, KeyRecord.kind(record), KeyRecord.valueAddress(record));
+    }
+
+    static void free(SlabCache cache, int kind, long value) {
+        if (isExternal(kind)) {
+            type(kind).free(cache, Encoding.of(kind), value);
+        }
+    }
+
+    /// See [ValueType#copy(SlabCache, int, long)].
+    static void copy(SlabCache cache, int kind, long value) {
+        if (isExternal(kind)) {
+            type(kind).copy(cache, Encoding.of(kind), value);
+        }
+    }
+
+    /// See [ValueType#move(ValueMover, int, long, long)].
+    static long move(ValueMover mover, int kind, long value, long position) {
+        return isExternal(kind) ? type(kind).move(mover, Encoding.of(kind), value, position) : 0;
+    }
+
+    /// See [ValueType#extent(int, long)].
+    static long extent(int kind, long value) {
+        return isExternal(kind) ? type(kind).extent(Encoding.of(kind), value) : 0;
+    }
+
+    /// See [ValueType#bytes(int, long, long)].
+    static long bytes(int kind, long value, long samples) {
+        return isExternal(kind) ? type(kind).bytes(Encoding.of(kind), value, samples) : 0;
     }
 
     /// Whether a value is too large to be freed or moved in one step.
-    static boolean isLarge(int encoding, long value) {
-        return elements(encoding, value) > HERE_MAX;
-    }
-
-    /// About how many elements an iteration would visit.
-    static long extent(int encoding, long value) {
-        return switch (encoding) {
-            case Encoding.QUICKLIST -> ChunkChain.count(value);
-            case Encoding.STREAM -> StreamMemory.pieces(value) * ENTRIES_OF_A_CHUNK;
-            default -> elements(encoding, value);
-        };
-    }
-
-    /// About how many blocks there are to free.
-    private static long elements(int encoding, long value) {
-        return switch (encoding) {
-            case Encoding.TABLE, Encoding.TIMED_TABLE, Encoding.SKIPLIST -> MemberTable.count(value);
-            case Encoding.QUICKLIST -> ChunkChain.chunks(value);
-            case Encoding.STREAM -> StreamMemory.pieces(value);
-            default -> 0;
-        };
-    }
-
-    /// Memory of a value outside its key's record: exact for tables and trees, estimated for members and chunks from
-    /// the first `samples`.
-    static long bytes(int encoding, long value, long samples) {
-        return switch (encoding) {
-            case Encoding.TABLE, Encoding.TIMED_TABLE -> tableBytes(value, samples);
-            case Encoding.SKIPLIST -> tableBytes(value, samples) + CountedTree.bytes(ScoredTable.root(value));
-            case Encoding.QUICKLIST -> chunkBytes(value, samples);
-            case Encoding.STREAM -> StreamMemory.bytes(value);
-            default -> 0;
-        };
+    static boolean isLarge(int kind, long value) {
+        return blocks(kind, value) > HERE_MAX;
     }
 
     /// Whether the exact [#bytes(int, long, long)] exceed a limit.
-    static boolean isLargerThan(int encoding, long value, long limit) {
-        return elements(encoding, value) * ELEMENT_BYTES_MIN > limit || bytes(encoding, value, Long.MAX_VALUE) > limit;
+    static boolean isLargerThan(int kind, long value, long limit) {
+        return blocks(kind, value) * BLOCK_BYTES_MIN > limit || bytes(kind, value, Long.MAX_VALUE) > limit;
     }
 
-    private static long tableBytes(long value, long samples) {
-        long root = MemberTable.root(value);
-        long table = Directory.is(root) ? Directory.blockBytes(root) : 0;
-        long members = 0;
-        long sampled = 0;
-        long position = 0;
-        do {
-            long segment = root == 0 ? 0 : SegmentedHashTable.at(root, position);
-            if (segment == 0) {
-                break;
-            }
-            long cell = Segment.bucketAddress(segment, 0);
-            long end = cell + Segment.bucketBytes(Segment.buckets(segment));
-            table += end - cell;
-            for (; cell < end && sampled < samples; cell += 8) {
-                long record = Segment.record(Memory.getLong(cell));
-                if (record != 0) {
-                    members += SizeClass.round(MemberRecord.bytes(record));
-                    sampled++;
-                }
-            }
-            position = Segment.end(segment);
-        } while (position != 0);
-        return table + mean(members, sampled, MemberTable.count(value));
+    private static long blocks(int kind, long value) {
+        return isExternal(kind) ? type(kind).blocks(Encoding.of(kind), value) : 0;
     }
 
-    private static long chunkBytes(long value, long samples) {
-        long bytes = 0;
-        long sampled = 0;
-        for (long chunk = ChunkChain.head(value); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
-            bytes += SizeClass.round(ListChunk.bytes(chunk));
-            sampled++;
-        }
-        return mean(bytes, sampled, ChunkChain.chunks(value));
+    private static boolean isExternal(int kind) {
+        return Encoding.isExternal(Encoding.of(kind));
     }
 
-    private static long mean(long sum, long of, long times) {
-        return of == 0 ? 0 : (long) (sum / (double) of * times);
-    }
-
-    static void free(SlabCache cache, int encoding, long value) {
-        switch (encoding) {
-            case Encoding.TABLE, Encoding.TIMED_TABLE -> MemberTable.free(cache, value);
-            case Encoding.QUICKLIST -> ChunkChain.free(cache, value);
-            case Encoding.SKIPLIST -> ScoredTable.free(cache, value);
-            case Encoding.STREAM -> StreamMemory.free(cache, value);
-            default -> {}
-        }
-    }
-
-    /// Completes a deep copy: after the bytes of a value were copied, duplicates everything that they point to.
-    static void copy(SlabCache cache, int encoding, long value) {
-        switch (encoding) {
-            case Encoding.TABLE -> MemberTable.copy(cache, value);
-            case Encoding.TIMED_TABLE -> FieldTimes.copy(cache, value);
-            case Encoding.SKIPLIST -> ScoredTable.copy(cache, value);
-            case Encoding.QUICKLIST -> ChunkChain.copy(cache, value);
-            case Encoding.STREAM -> StreamMemory.copy(cache, value);
-            default -> {}
-        }
+    private static ValueType type(int kind) {
+        return Type.of(Encoding.type(kind));
     }
 }

@@ -3,7 +3,6 @@ package io.redpoll.node.store;
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Numbers;
 import io.redpoll.proto.bytes.Slice;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// them themselves.
 public final class Keys {
     static final int BYTES_IN_A_STEP = 128;
-
-    private static final int EMBEDDED_BYTES_MAX = 44;
 
     private final Access access;
     private final KeyTable table;
@@ -79,7 +76,7 @@ public final class Keys {
                 ? -1
                 : SizeClass.round(KeyRecord.bytes(record))
                         + Long.BYTES
-                        + ExternalValues.bytes(KeyRecord.encoding(record), KeyRecord.valueAddress(record), samples);
+                        + ExternalValues.bytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), samples);
     }
 
     /// An estimate of the work for a command that reads the whole value: the number of elements of a large collection,
@@ -91,7 +88,7 @@ public final class Keys {
 
     static long extent(long record) {
         return KeyRecord.valueLength(record) / BYTES_IN_A_STEP
-                + ExternalValues.extent(KeyRecord.encoding(record), KeyRecord.valueAddress(record));
+                + ExternalValues.extent(KeyRecord.kind(record), KeyRecord.valueAddress(record));
     }
 
     /// Whether a snapshot is in progress that may [need][#extentForSnapshot(Slice)] values before they change.
@@ -266,7 +263,7 @@ public final class Keys {
         table.find(key);
         long target = table.create(key, kind, length, expiresAt);
         Memory.copy(value, KeyRecord.valueAddress(target), length);
-        ExternalValues.copy(cache, Encoding.of(kind), KeyRecord.valueAddress(target));
+        ExternalValues.copy(cache, kind, KeyRecord.valueAddress(target));
         table.expectFields(target);
     }
 
@@ -292,45 +289,7 @@ public final class Keys {
     /// use.
     public @Nullable String encoding(Slice key) {
         long record = peek(key);
-        if (record == 0) {
-            return null;
-        }
-        return switch (KeyRecord.encoding(record)) {
-            case Encoding.LISTPACK -> "listpack";
-            case Encoding.INTSET -> "intset";
-            case Encoding.TABLE -> "hashtable";
-            case Encoding.TIMED_TABLE -> isSmall(record) ? "listpackex" : "hashtable";
-            case Encoding.SKIPLIST -> "skiplist";
-            case Encoding.QUICKLIST -> "quicklist";
-            case Encoding.STREAM -> "stream";
-            case Encoding.EDITED -> "raw";
-            default -> stringEncoding(record);
-        };
-    }
-
-    /// Whether this hash with expiring fields is small enough that Redis would store it in a listpack.
-    private boolean isSmall(long record) {
-        var limits = access.encodings();
-        var fields = elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record));
-        if (fields.count() > limits.hashEntriesMax()) {
-            return false;
-        }
-        while (fields.next()) {
-            if (fields.name().length() > limits.hashValueBytesMax()
-                    || fields.value().length() > limits.hashValueBytesMax()) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /// The encoding that Redis would use: `int`, `embstr` up to 44 bytes (object.c), `raw`.
-    private static String stringEncoding(long record) {
-        int length = KeyRecord.valueLength(record);
-        if (Numbers.isLong(KeyRecord.valueAddress(record), length)) {
-            return "int";
-        }
-        return length <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
+        return record == 0 ? null : Type.of(KeyRecord.type(record)).encodingName(record, access.encodings());
     }
 
     /// Sets the idle time of a key, in seconds. Does nothing if there is no key, or with an LFU policy.

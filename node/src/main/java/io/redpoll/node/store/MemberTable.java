@@ -288,6 +288,33 @@ final class MemberTable {
         });
     }
 
+    /// The memory of a table and its members. Only the first `samples` members are measured.
+    static long bytes(long home, long samples) {
+        long root = root(home);
+        long table = Directory.is(root) ? Directory.blockBytes(root) : 0;
+        long members = 0;
+        long sampled = 0;
+        long position = 0;
+        do {
+            long segment = root == 0 ? 0 : SegmentedHashTable.at(root, position);
+            if (segment == 0) {
+                break;
+            }
+            long cell = Segment.bucketAddress(segment, 0);
+            long end = cell + Segment.bucketBytes(Segment.buckets(segment));
+            table += end - cell;
+            for (; cell < end && sampled < samples; cell += 8) {
+                long record = Segment.record(Memory.getLong(cell));
+                if (record != 0) {
+                    members += SizeClass.round(MemberRecord.bytes(record));
+                    sampled++;
+                }
+            }
+            position = Segment.end(segment);
+        } while (position != 0);
+        return table + SizeEstimate.of(members, sampled, count(home));
+    }
+
     /// Frees a table with all its members.
     static void free(SlabCache cache, long home) {
         long root = root(home);

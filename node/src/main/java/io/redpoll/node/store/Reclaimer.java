@@ -102,13 +102,13 @@ final class Reclaimer {
     /// @param theirs the caller's memory cache
     /// @param value address of a value that nothing else refers to any more; its bytes are read before this
     /// returns
-    void reclaim(SlabCache theirs, int encoding, long value, int valueLength) {
+    void reclaim(SlabCache theirs, int kind, long value, int valueLength) {
         long copy = theirs.allocate(valueLength);
         Memory.copy(value, copy, valueLength);
-        long bytes = ExternalValues.bytes(encoding, copy, SAMPLES);
+        long bytes = ExternalValues.bytes(kind, copy, SAMPLES);
         pendingBytes.addAndGet(bytes);
         submit(1, TASK_BYTES, ours -> {
-            ExternalValues.free(ours, encoding, copy);
+            ExternalValues.free(ours, kind, copy);
             ours.free(copy, valueLength);
             pendingBytes.addAndGet(-bytes);
         });

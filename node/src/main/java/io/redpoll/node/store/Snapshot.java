@@ -248,7 +248,7 @@ public final class Snapshot {
         return steps > BRIEF_STEPS_MAX
                 ? steps
                 : steps
-                        + ExternalValues.bytes(KeyRecord.encoding(record), KeyRecord.valueAddress(record), SAMPLES)
+                        + ExternalValues.bytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), SAMPLES)
                                 / Keys.BYTES_IN_A_STEP;
     }
 
@@ -281,14 +281,14 @@ public final class Snapshot {
 
     /// Deducts the size of a record, or cancels the snapshot if it is larger.
     private boolean tryDeduct(long record, long[] leftBytes) {
-        int encoding = KeyRecord.encoding(record);
+        int kind = KeyRecord.kind(record);
         long value = KeyRecord.valueAddress(record);
         leftBytes[0] -= KeyRecord.bytes(record);
-        if (ExternalValues.isLargerThan(encoding, value, leftBytes[0])) {
+        if (ExternalValues.isLargerThan(kind, value, leftBytes[0])) {
             cancel();
             return false;
         }
-        leftBytes[0] -= ExternalValues.bytes(encoding, value, Long.MAX_VALUE);
+        leftBytes[0] -= ExternalValues.bytes(kind, value, Long.MAX_VALUE);
         return true;
     }
 

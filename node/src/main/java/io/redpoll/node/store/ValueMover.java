@@ -6,7 +6,7 @@ import java.util.function.LongConsumer;
 
 /// For defragmentation, moves the parts of a value that are stored outside its key's record: members and their tables,
 /// the trees of sorted sets, the chunks of lists, and streams. It works in steps, so that a large value does not block
-/// its slot for long.
+/// its slot for long. The methods take and return positions as [ValueType#move(ValueMover, int, long, long)] does.
 final class ValueMover {
     /// How many blocks to check in one step.
     static final int STEP = 256;
@@ -31,20 +31,8 @@ final class ValueMover {
         this.streams = new StreamMover(cache, mover);
     }
 
-    /// Moves a part of a value.
-    ///
-    /// @param encoding one of the numbers in [Encoding]
-    /// @param value address of the value in the key's record
-    /// @param position returned by the previous step; 0 at first
-    /// @return the position to continue with; 0 at the end
-    long step(int encoding, long value, long position) {
-        return switch (encoding) {
-            case Encoding.TABLE, Encoding.TIMED_TABLE -> table(value, position, moveMember);
-            case Encoding.SKIPLIST -> scored(value, position);
-            case Encoding.QUICKLIST -> chain(value, (int) position);
-            case Encoding.STREAM -> stream(value, position);
-            default -> 0;
-        };
+    long moveTable(long home, long position) {
+        return table(home, position, moveMember);
     }
 
     private long table(long home, long position, LongConsumer cells) {
@@ -59,7 +47,7 @@ final class ValueMover {
 
     /// Moves a part of a sorted set: first the table, then the tree. Even positions refer to the table. Odd positions
     /// refer to the tree, and are 2 × rank + 1.
-    private long scored(long home, long position) {
+    long moveScoredTable(long home, long position) {
         if ((position & 1) == 0) {
             scoredHome = home;
             long next = table(home, position, moveScored);
@@ -76,12 +64,12 @@ final class ValueMover {
         return rank < count ? (rank << 1) + 1 : 0;
     }
 
-    private long chain(long home, int from) {
+    long moveChain(long home, int from) {
         chunks.open(home, 0, 0);
         return chunks.move(mover, from, Math.max(STEP, from / SKIPPED_PER_CHECKED));
     }
 
-    private long stream(long root, long position) {
+    long moveStream(long root, long position) {
         if (position == 0) {
             streams.begin();
         }

@@ -1,0 +1,52 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.memory.SlabCache;
+
+/// Lists: a [Listpack], or a [ChunkChain].
+final class ListType implements ValueType {
+    @Override
+    public int code() {
+        return Type.LIST;
+    }
+
+    @Override
+    public String name() {
+        return "list";
+    }
+
+    @Override
+    public String encodingName(long record, EncodingConfig limits) {
+        return KeyRecord.encoding(record) == Encoding.QUICKLIST ? "quicklist" : "listpack";
+    }
+
+    @Override
+    public long extent(int encoding, long value) {
+        return ChunkChain.count(value);
+    }
+
+    @Override
+    public long blocks(int encoding, long value) {
+        return ChunkChain.chunks(value);
+    }
+
+    @Override
+    public long bytes(int encoding, long value, long samples) {
+        return ChunkChain.bytes(value, samples);
+    }
+
+    @Override
+    public void free(SlabCache cache, int encoding, long value) {
+        ChunkChain.free(cache, value);
+    }
+
+    @Override
+    public void copy(SlabCache cache, int encoding, long value) {
+        ChunkChain.copy(cache, value);
+    }
+
+    @Override
+    public long move(ValueMover mover, int encoding, long value, long position) {
+        return mover.moveChain(value, (int) position);
+    }
+}

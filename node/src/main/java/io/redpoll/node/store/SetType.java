@@ -1,0 +1,56 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.memory.SlabCache;
+
+/// Sets: an [Intset], a [Listpack], or a [MemberTable].
+final class SetType implements ValueType {
+    @Override
+    public int code() {
+        return Type.SET;
+    }
+
+    @Override
+    public String name() {
+        return "set";
+    }
+
+    @Override
+    public String encodingName(long record, EncodingConfig limits) {
+        return switch (KeyRecord.encoding(record)) {
+            case Encoding.INTSET -> "intset";
+            case Encoding.TABLE -> "hashtable";
+            default -> "listpack";
+        };
+    }
+
+    @Override
+    public long extent(int encoding, long value) {
+        return MemberTable.count(value);
+    }
+
+    @Override
+    public long blocks(int encoding, long value) {
+        return MemberTable.count(value);
+    }
+
+    @Override
+    public long bytes(int encoding, long value, long samples) {
+        return MemberTable.bytes(value, samples);
+    }
+
+    @Override
+    public void free(SlabCache cache, int encoding, long value) {
+        MemberTable.free(cache, value);
+    }
+
+    @Override
+    public void copy(SlabCache cache, int encoding, long value) {
+        MemberTable.copy(cache, value);
+    }
+
+    @Override
+    public long move(ValueMover mover, int encoding, long value, long position) {
+        return mover.moveTable(value, position);
+    }
+}

@@ -1,0 +1,52 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.memory.SlabCache;
+
+/// Sorted sets: a [Listpack], or a [ScoredTable].
+final class SortedSetType implements ValueType {
+    @Override
+    public int code() {
+        return Type.SORTED_SET;
+    }
+
+    @Override
+    public String name() {
+        return "zset";
+    }
+
+    @Override
+    public String encodingName(long record, EncodingConfig limits) {
+        return KeyRecord.encoding(record) == Encoding.SKIPLIST ? "skiplist" : "listpack";
+    }
+
+    @Override
+    public long extent(int encoding, long value) {
+        return MemberTable.count(value);
+    }
+
+    @Override
+    public long blocks(int encoding, long value) {
+        return MemberTable.count(value);
+    }
+
+    @Override
+    public long bytes(int encoding, long value, long samples) {
+        return MemberTable.bytes(value, samples) + CountedTree.bytes(ScoredTable.root(value));
+    }
+
+    @Override
+    public void free(SlabCache cache, int encoding, long value) {
+        ScoredTable.free(cache, value);
+    }
+
+    @Override
+    public void copy(SlabCache cache, int encoding, long value) {
+        ScoredTable.copy(cache, value);
+    }
+
+    @Override
+    public long move(ValueMover mover, int encoding, long value, long position) {
+        return mover.moveScoredTable(value, position);
+    }
+}

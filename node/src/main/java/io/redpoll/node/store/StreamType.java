@@ -1,0 +1,54 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.memory.SlabCache;
+
+/// Streams, whose record holds a [StreamRoot].
+final class StreamType implements ValueType {
+    private static final int ENTRIES_PER_CHUNK = 100;
+
+    @Override
+    public int code() {
+        return Type.STREAM;
+    }
+
+    @Override
+    public String name() {
+        return "stream";
+    }
+
+    @Override
+    public String encodingName(long record, EncodingConfig limits) {
+        return "stream";
+    }
+
+    @Override
+    public long extent(int encoding, long value) {
+        return StreamMemory.pieces(value) * ENTRIES_PER_CHUNK;
+    }
+
+    @Override
+    public long blocks(int encoding, long value) {
+        return StreamMemory.pieces(value);
+    }
+
+    @Override
+    public long bytes(int encoding, long value, long samples) {
+        return StreamMemory.bytes(value);
+    }
+
+    @Override
+    public void free(SlabCache cache, int encoding, long value) {
+        StreamMemory.free(cache, value);
+    }
+
+    @Override
+    public void copy(SlabCache cache, int encoding, long value) {
+        StreamMemory.copy(cache, value);
+    }
+
+    @Override
+    public long move(ValueMover mover, int encoding, long value, long position) {
+        return mover.moveStream(value, position);
+    }
+}

@@ -1,0 +1,59 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.memory.SlabCache;
+import io.redpoll.proto.bytes.Numbers;
+
+/// Strings, which are always in the record as a whole.
+final class StringType implements ValueType {
+    /// The longest string that Redis calls `embstr` (object.c).
+    private static final int EMBEDDED_BYTES_MAX = 44;
+
+    @Override
+    public int code() {
+        return Type.STRING;
+    }
+
+    @Override
+    public String name() {
+        return "string";
+    }
+
+    @Override
+    public String encodingName(long record, EncodingConfig limits) {
+        if (KeyRecord.encoding(record) == Encoding.EDITED) {
+            return "raw";
+        }
+        int length = KeyRecord.valueLength(record);
+        if (Numbers.isLong(KeyRecord.valueAddress(record), length)) {
+            return "int";
+        }
+        return length <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
+    }
+
+    @Override
+    public long extent(int encoding, long value) {
+        return 0;
+    }
+
+    @Override
+    public long blocks(int encoding, long value) {
+        return 0;
+    }
+
+    @Override
+    public long bytes(int encoding, long value, long samples) {
+        return 0;
+    }
+
+    @Override
+    public void free(SlabCache cache, int encoding, long value) {}
+
+    @Override
+    public void copy(SlabCache cache, int encoding, long value) {}
+
+    @Override
+    public long move(ValueMover mover, int encoding, long value, long position) {
+        return 0;
+    }
+}

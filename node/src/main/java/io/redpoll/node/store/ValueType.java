@@ -1,0 +1,44 @@
+package io.redpoll.node.store;
+
+import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.memory.SlabCache;
+
+/// What the store must know about a data type. There is one implementation for each, which [Type] lists. No method has
+/// a default, because a forgotten one would leak memory or free it twice.
+///
+/// The methods with an `encoding` are about the blocks outside the key's record. They are called only for
+/// [external encodings][Encoding#isExternal(int)], and `value` is the address of the bytes in the record, or of a copy
+/// of them. Implementations have no state; the caller has locked the slot, or owns the value.
+interface ValueType {
+    /// The number in the records, from 0 to 15.
+    int code();
+
+    /// The name for TYPE and SCAN, in lower case.
+    String name();
+
+    /// Redis's name for the encoding of a record's value, for OBJECT ENCODING.
+    String encodingName(long record, EncodingConfig limits);
+
+    /// About how many elements an iteration would visit.
+    long extent(int encoding, long value);
+
+    /// About how many blocks there are to free.
+    long blocks(int encoding, long value);
+
+    /// The memory of the blocks.
+    ///
+    /// @param samples how many members or chunks to measure; the others are assumed to have the same size
+    long bytes(int encoding, long value, long samples);
+
+    /// Frees the blocks; the value is invalid afterwards.
+    void free(SlabCache cache, int encoding, long value);
+
+    /// Completes a deep copy: after the bytes of a value were copied, duplicates everything that they point to.
+    void copy(SlabCache cache, int encoding, long value);
+
+    /// Moves about [ValueMover#STEP] blocks, for defragmentation.
+    ///
+    /// @param position returned by the previous step; 0 at first
+    /// @return the position to continue with; 0 at the end
+    long move(ValueMover mover, int encoding, long value, long position);
+}
