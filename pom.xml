@@ -12,6 +12,7 @@
 
     <modules>
         <module>testing</module>
+        <module>platform</module>
         <module>proto</module>
         <module>lua</module>
         <module>node</module>
@@ -32,6 +33,8 @@
         <!-- every version, in one block -->
         <netty.version>4.2.22.Final</netty.version>
         <grpc.version>1.86.0</grpc.version>
+        <!-- the variant that gRPC uses -->
+        <guava.version>33.7.2-android</guava.version>
         <protobuf.version>4.37.1</protobuf.version>
         <!-- 3.3.1 has no ratis-metrics-default -->
         <ratis.version>3.3.0</ratis.version>
@@ -97,6 +100,11 @@
                 <scope>import</scope>
             </dependency>
             <dependency>
+                <groupId>com.google.guava</groupId>
+                <artifactId>guava</artifactId>
+                <version>${guava.version}</version>
+            </dependency>
+            <dependency>
                 <groupId>com.google.protobuf</groupId>
                 <artifactId>protobuf-java</artifactId>
                 <version>${protobuf.version}</version>
@@ -111,6 +119,11 @@
             <dependency>
                 <groupId>io.redpoll</groupId>
                 <artifactId>testing</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.redpoll</groupId>
+                <artifactId>platform</artifactId>
                 <version>${project.version}</version>
             </dependency>
             <dependency>

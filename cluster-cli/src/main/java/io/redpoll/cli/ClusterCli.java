@@ -27,7 +27,7 @@ import io.redpoll.cli.status.InfoCommand;
 import io.redpoll.cli.status.NodesCommand;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
-import io.redpoll.proto.net.DnsCacheSettings;
+import io.redpoll.platform.net.DnsCacheSettings;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
 import java.util.logging.Logger;

@@ -3,8 +3,8 @@ package io.redpoll.node;
 import io.netty.handler.ssl.SslContext;
 import io.redpoll.node.config.MetricsConfig;
 import io.redpoll.node.introspection.MetricsPage;
-import io.redpoll.proto.http.HttpListener;
-import io.redpoll.proto.http.HttpPort;
+import io.redpoll.platform.http.HttpListener;
+import io.redpoll.platform.http.HttpPort;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

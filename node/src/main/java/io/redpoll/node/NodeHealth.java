@@ -2,7 +2,7 @@ package io.redpoll.node;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.replication.ShardMember;
-import io.redpoll.proto.net.LoopWatch;
+import io.redpoll.platform.net.LoopWatch;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -8,7 +8,7 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.CommandLog;
 import io.redpoll.node.recovery.Recovery;
 import io.redpoll.node.replication.ShardMember;
-import io.redpoll.proto.net.LoopWatch;
+import io.redpoll.platform.net.LoopWatch;
 
 /// Metrics of a node that INFO does not have: `redpoll_…`, and the metrics that redis_exporter gets from other
 /// commands.

@@ -24,7 +24,7 @@ import io.redpoll.node.recovery.Saver;
 import io.redpoll.node.recovery.SnapshotStarter;
 import io.redpoll.node.server.Version;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;

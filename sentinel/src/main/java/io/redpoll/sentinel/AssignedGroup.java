@@ -2,7 +2,7 @@ package io.redpoll.sentinel;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.redpoll.proto.file.DurableFile;
+import io.redpoll.platform.file.DurableFile;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.AttachmentGrpc;
 import io.redpoll.proto.rpc.EnterReply;

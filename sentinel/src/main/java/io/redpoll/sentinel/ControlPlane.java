@@ -2,12 +2,12 @@ package io.redpoll.sentinel;
 
 import io.grpc.Channel;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.peer.PeerServices;
 import io.redpoll.proto.rpc.AdviceReply;
 import io.redpoll.proto.rpc.OpinionsReply;
 import io.redpoll.proto.rpc.SentinelEntry;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.Logins;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.control.AttachmentService;

@@ -1,7 +1,7 @@
 package io.redpoll.sentinel;
 
-import io.redpoll.proto.net.BindAddresses;
-import io.redpoll.proto.net.HostLookups;
+import io.redpoll.platform.net.BindAddresses;
+import io.redpoll.platform.net.HostLookups;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;

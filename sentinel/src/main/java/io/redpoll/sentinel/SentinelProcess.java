@@ -1,8 +1,8 @@
 package io.redpoll.sentinel;
 
+import io.redpoll.platform.net.LoopWatch;
+import io.redpoll.platform.process.MeasuredHeap;
 import io.redpoll.proto.error.ErrorText;
-import io.redpoll.proto.net.LoopWatch;
-import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.sentinel.raft.Member;

@@ -15,7 +15,7 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.LineBasedFrameDecoder;
-import io.redpoll.proto.net.EventLoops;
+import io.redpoll.platform.net.EventLoops;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.sentinel.raft.Member;
 import java.nio.charset.StandardCharsets;

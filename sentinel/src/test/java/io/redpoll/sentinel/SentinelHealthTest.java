@@ -3,7 +3,7 @@ package io.redpoll.sentinel;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.config.ConfigFileException;
-import io.redpoll.proto.net.LoopWatch;
+import io.redpoll.platform.net.LoopWatch;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.testing.Await;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.command.BackgroundWork;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.peer.PeerChannels;
-import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ControlGrpc;
 import io.redpoll.proto.rpc.CreateCluster;
 import io.redpoll.proto.rpc.NewShard;

@@ -2,7 +2,7 @@ package io.redpoll.sentinel;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.NodeEntry;

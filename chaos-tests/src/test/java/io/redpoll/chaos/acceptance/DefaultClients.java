@@ -6,7 +6,7 @@ import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.SlotHash;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.Programs;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;

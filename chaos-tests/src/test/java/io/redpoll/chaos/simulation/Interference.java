@@ -1,6 +1,7 @@
 package io.redpoll.chaos.simulation;
 
 import io.redpoll.node.journal.EpochTable;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -8,7 +9,6 @@ import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.Welcome;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import java.nio.file.Path;

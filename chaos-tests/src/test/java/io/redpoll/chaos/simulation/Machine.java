@@ -2,8 +2,8 @@ package io.redpoll.chaos.simulation;
 
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.journal.JournalException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.ClusterMap;
-import io.redpoll.proto.time.MonotonicClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;

@@ -3,7 +3,7 @@ package io.redpoll.cli.backup;
 import io.redpoll.cli.files.RdbContents;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.node.rdb.RdbFile;
-import io.redpoll.proto.file.PrivateFiles;
+import io.redpoll.platform.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

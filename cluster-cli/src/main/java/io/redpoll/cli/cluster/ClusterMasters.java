@@ -3,7 +3,7 @@ package io.redpoll.cli.cluster;
 import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import java.util.ArrayList;
 import java.util.BitSet;

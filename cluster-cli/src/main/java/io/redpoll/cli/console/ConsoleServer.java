@@ -2,8 +2,8 @@ package io.redpoll.cli.console;
 
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
-import io.redpoll.proto.http.HttpExchange;
-import io.redpoll.proto.http.HttpListener;
+import io.redpoll.platform.http.HttpExchange;
+import io.redpoll.platform.http.HttpListener;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;

@@ -11,7 +11,7 @@ import io.redpoll.node.journal.AofTruncatedCopy;
 import io.redpoll.node.journal.CommandSink;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.rdb.RdbFile;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.DateTimeException;

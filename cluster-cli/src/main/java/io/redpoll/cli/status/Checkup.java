@@ -12,7 +12,7 @@ import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.Role;

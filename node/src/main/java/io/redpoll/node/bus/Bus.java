@@ -3,7 +3,7 @@ package io.redpoll.node.bus;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.pubsub.Broadcast;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.peer.PeerChannels;
 import java.util.ArrayList;
 import java.util.HashMap;

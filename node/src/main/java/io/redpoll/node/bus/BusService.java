@@ -2,8 +2,8 @@ package io.redpoll.node.bus;
 
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.pubsub.Channels;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.BusGrpc;
 import io.redpoll.proto.rpc.DeliverySummary;
 import io.redpoll.proto.rpc.Publication;

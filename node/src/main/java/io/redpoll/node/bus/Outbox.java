@@ -1,9 +1,9 @@
 package io.redpoll.node.bus;
 
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.time.LogThrottle;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Publication;
-import io.redpoll.proto.time.LogThrottle;
-import io.redpoll.proto.time.MonotonicClock;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;

@@ -2,7 +2,7 @@ package io.redpoll.node.bus;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.redpoll.node.pubsub.Channels;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.rpc.Publication;
 
 /// Creates the messages in which cluster nodes forward published pub/sub messages to each other.

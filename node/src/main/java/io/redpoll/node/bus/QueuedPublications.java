@@ -1,8 +1,8 @@
 package io.redpoll.node.bus;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.Publication;
 import java.util.IdentityHashMap;
 

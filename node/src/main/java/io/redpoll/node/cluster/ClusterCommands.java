@@ -18,7 +18,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.TextReply;
 import io.redpoll.node.config.ClusterConfig.Endpoint;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.redpoll.node.cluster;
 
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,12 +1,12 @@
 package io.redpoll.node.cluster;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusRequest;
-import io.redpoll.proto.time.MonotonicClock;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;

@@ -1,7 +1,7 @@
 package io.redpoll.node.cluster;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.redpoll.proto.file.DurableFile;
+import io.redpoll.platform.file.DurableFile;
 import io.redpoll.proto.rpc.ClusterMap;
 import java.io.IOException;
 import java.nio.file.Files;

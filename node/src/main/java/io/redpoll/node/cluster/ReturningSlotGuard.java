@@ -3,7 +3,7 @@ package io.redpoll.node.cluster;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;

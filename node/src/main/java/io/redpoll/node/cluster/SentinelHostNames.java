@@ -2,7 +2,7 @@ package io.redpoll.node.cluster;
 
 import io.netty.util.NetUtil;
 import io.redpoll.node.config.HostAndPort;
-import io.redpoll.proto.file.DurableFile;
+import io.redpoll.platform.file.DurableFile;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.SentinelEntry;
 import java.io.IOException;

@@ -16,7 +16,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.PendingOutcome;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.rpc.ProposalReply;
 import java.util.Comparator;
 import java.util.List;

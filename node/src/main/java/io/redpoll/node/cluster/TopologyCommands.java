@@ -15,7 +15,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.PendingOutcome;
 import io.redpoll.node.config.HostAndPort;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ForgetNode;

@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// The arguments of one command, its name first.
 public interface Arguments {

@@ -1,7 +1,7 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.concurrent.RejectedExecutionException;
 
 /// The heap memory of a command that continues if its client disconnects, so that `maxclients` does not limit it.

@@ -1,11 +1,11 @@
 package io.redpoll.node.command;
 
 import io.redpoll.node.store.LoadLimit;
-import io.redpoll.proto.process.ForcedReservation;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.process.MemoryReservation;
+import io.redpoll.platform.process.ForcedReservation;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryReservation;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;

@@ -1,7 +1,7 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.redpoll.node.command;
 
 import com.google.common.base.Ascii;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -12,7 +12,7 @@ public interface DispatchControl {
     void discard(Session session);
 
     /// Watches a key of the call's database for the session. The key's slot is locked.
-    void watch(Session session, io.redpoll.proto.bytes.Slice key);
+    void watch(Session session, io.redpoll.platform.bytes.Slice key);
 
     /// Unwatches all keys of the session.
     void unwatch(Session session);

@@ -3,7 +3,7 @@ package io.redpoll.node.command;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 
 /// Writes a collection as the commands that rebuild it, each with a limited number of elements.

@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 

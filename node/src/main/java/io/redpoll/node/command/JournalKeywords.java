@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// The command names and keywords that journal records are built from.
 public final class JournalKeywords {

@@ -1,7 +1,7 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 

@@ -2,9 +2,9 @@ package io.redpoll.node.command;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.redpoll.proto.bytes.GrowingBuffers;
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.process.MemoryReservation;
+import io.redpoll.platform.bytes.GrowingBuffers;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryReservation;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

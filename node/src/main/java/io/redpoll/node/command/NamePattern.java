@@ -1,7 +1,7 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.bytes.Glob;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Glob;
+import io.redpoll.platform.bytes.Slice;
 
 /// A glob pattern that a command matches against many names. It counts the compared bytes, and moves the command to a
 /// worker thread if they are too many for an event loop. Use it only before the command changes anything.

@@ -6,7 +6,7 @@ import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.StreamContent;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.stream.IntStream;
 

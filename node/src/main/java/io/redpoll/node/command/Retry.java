@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Tries a blocked command again, on one of its keys.
 @FunctionalInterface

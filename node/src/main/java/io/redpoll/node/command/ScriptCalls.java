@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 
 /// Runs the commands of a script. Used by the thread that runs the script, until its body returns.

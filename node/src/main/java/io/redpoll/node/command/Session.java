@@ -1,9 +1,9 @@
 package io.redpoll.node.command;
 
-import io.redpoll.proto.bytes.BufferTooLongException;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.process.MemoryReservation;
+import io.redpoll.platform.bytes.BufferTooLongException;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryReservation;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.LinkedHashMap;
 import java.util.Map;

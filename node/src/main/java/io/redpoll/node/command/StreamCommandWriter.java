@@ -5,7 +5,7 @@ import io.redpoll.node.store.StreamContent;
 import io.redpoll.node.store.StreamEntries;
 import io.redpoll.node.store.StreamGroup;
 import io.redpoll.node.store.StreamProducers;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 
 /// Writes a stream as the commands that rebuild it: its entries, its metadata, and its groups with their pending

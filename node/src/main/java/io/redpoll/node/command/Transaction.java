@@ -2,8 +2,8 @@ package io.redpoll.node.command;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.redpoll.proto.bytes.GrowingBuffers;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.GrowingBuffers;
+import io.redpoll.platform.bytes.Memory;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.redpoll.node.config;
 
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.peer.PeerLogin;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.redpoll.node.config;
 
-import io.redpoll.proto.bytes.Glob;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Glob;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

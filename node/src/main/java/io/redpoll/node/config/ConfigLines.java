@@ -1,7 +1,7 @@
 package io.redpoll.node.config;
 
 import com.google.common.base.Ascii;
-import io.redpoll.proto.bytes.LosslessUtf8;
+import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
 import java.nio.file.FileSystems;

@@ -1,8 +1,8 @@
 package io.redpoll.node.config;
 
-import io.redpoll.proto.bytes.LosslessUtf8;
-import io.redpoll.proto.file.DurableFile;
-import io.redpoll.proto.file.PrivateFiles;
+import io.redpoll.platform.bytes.LosslessUtf8;
+import io.redpoll.platform.file.DurableFile;
+import io.redpoll.platform.file.PrivateFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;

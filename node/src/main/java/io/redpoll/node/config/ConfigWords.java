@@ -1,7 +1,7 @@
 package io.redpoll.node.config;
 
 import com.google.common.base.CharMatcher;
-import io.redpoll.proto.bytes.LosslessUtf8;
+import io.redpoll.platform.bytes.LosslessUtf8;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.HexFormat;

@@ -1,7 +1,7 @@
 package io.redpoll.node.config;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
 

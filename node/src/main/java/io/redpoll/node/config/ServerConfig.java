@@ -1,7 +1,7 @@
 package io.redpoll.node.config;
 
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.Cores;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.Cores;
 import java.util.List;
 
 /// Settings of the sockets and the sessions.

@@ -1,7 +1,7 @@
 package io.redpoll.node.config;
 
 import com.google.common.base.Ascii;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -5,7 +5,8 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.Reader;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Hello;
@@ -13,7 +14,6 @@ import io.redpoll.proto.rpc.LeaderMessage;
 import io.redpoll.proto.rpc.Refusal;
 import io.redpoll.proto.rpc.SnapshotChunk;
 import io.redpoll.proto.rpc.Welcome;
-import io.redpoll.proto.time.MonotonicClock;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

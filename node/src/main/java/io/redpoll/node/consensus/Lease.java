@@ -1,6 +1,6 @@
 package io.redpoll.node.consensus;
 
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 
 /// A follower's promise to accept no other leader before a certain time. Until then, the leader that it follows

@@ -1,7 +1,7 @@
 package io.redpoll.node.consensus;
 
 import io.redpoll.node.cluster.SlotMap;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.io.IOException;

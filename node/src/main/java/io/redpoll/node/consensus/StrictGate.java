@@ -7,7 +7,7 @@ import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.StrictConfig.Durability;
 import io.redpoll.node.config.StrictConfig.Reads;
 import io.redpoll.node.journal.Journal;
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

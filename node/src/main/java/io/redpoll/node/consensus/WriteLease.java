@@ -2,8 +2,8 @@ package io.redpoll.node.consensus;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.LeaseTerms;
-import io.redpoll.proto.time.MonotonicClock;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;

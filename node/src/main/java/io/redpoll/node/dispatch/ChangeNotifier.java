@@ -10,7 +10,7 @@ import io.redpoll.node.pubsub.Notifier;
 import io.redpoll.node.pubsub.Tracking;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Removal;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 

@@ -1,7 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.command.Command;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 
 /// Commands with one key each, on their way from the thread that reads them to the one that applies them. The arguments

@@ -2,8 +2,8 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.journal.Journal;
-import io.redpoll.proto.time.LogThrottle;
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.LogThrottle;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 

@@ -12,7 +12,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 

@@ -3,7 +3,7 @@ package io.redpoll.node.dispatch;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.store.SlotLocks;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.BooleanSupplier;

@@ -7,7 +7,7 @@ import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.store.Access;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;

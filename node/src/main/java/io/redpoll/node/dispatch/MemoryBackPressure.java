@@ -2,7 +2,7 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.memory.ShortageTimer;
 import io.redpoll.node.store.EvictionLimit;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 
 /// Makes writes wait while the process is near its [MemoryCeiling], or the rest is reserved. That is usually over soon,
 /// when memory has been defragmented, a client was closed, or a command has ended. If it is not, they are refused. Each

@@ -7,7 +7,7 @@ import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Mailbox;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Clock;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -3,7 +3,7 @@ package io.redpoll.node.dispatch;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.store.Access;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Counts how many keys of a command or a transaction are on this node, for a slot whose keys are moving to another
 /// shard. The slot's lock is held.

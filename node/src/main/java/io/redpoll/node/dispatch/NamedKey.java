@@ -1,6 +1,6 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,10 +2,10 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

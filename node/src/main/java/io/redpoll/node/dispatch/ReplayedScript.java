@@ -12,7 +12,7 @@ import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.store.Access;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 
 /// Runs the commands of a script from an append-only file: servers before Redis 7 logged the script itself instead of

@@ -8,7 +8,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.journal.Journal;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

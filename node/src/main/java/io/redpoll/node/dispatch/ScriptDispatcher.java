@@ -17,7 +17,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.command.UndeclaredKeyException;
 import io.redpoll.node.command.User;
 import io.redpoll.node.store.Access;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicReference;

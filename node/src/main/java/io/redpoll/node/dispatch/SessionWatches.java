@@ -5,7 +5,7 @@ import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Transaction;
 import io.redpoll.node.store.Access;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Registers and removes the watched keys (WATCH) of the sessions of one event loop.
 final class SessionWatches {

@@ -7,7 +7,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Waiting;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;

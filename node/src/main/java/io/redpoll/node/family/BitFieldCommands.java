@@ -16,8 +16,8 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.store.Bits;
-import io.redpoll.proto.bytes.Numbers;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Numbers;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.LongSupplier;
 
 /// Strings as arrays of whole numbers of any width up to 64 bits.

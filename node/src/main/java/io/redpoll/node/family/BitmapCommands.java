@@ -16,7 +16,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.store.BitOperation;
 import io.redpoll.node.store.Bits;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.LongSupplier;
 
 /// Strings as arrays of bits, the highest bit of each byte first. BITFIELD is in [BitFieldCommands].

@@ -13,7 +13,7 @@ import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.Retry;
 import io.redpoll.node.family.ListCommands.ManyPop;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Lists as queues: commands that remove an element, or wait for one.
 public final class BlockingListCommands implements Family {

@@ -13,7 +13,7 @@ import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.family.SortedSetPopCommands.PopOptions;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// BZPOPMIN and similar commands: remove members from sorted sets, or wait for them.
 public final class BlockingSortedSetCommands implements Family {

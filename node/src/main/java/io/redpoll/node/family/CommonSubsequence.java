@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.memory.SwappablePages;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.lang.foreign.Arena;
 
 /// The longest common subsequence of two strings: what remains of both if as few bytes as possible are removed.

@@ -18,7 +18,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.Config.Assignment;
 import io.redpoll.node.config.ConfigException;
-import io.redpoll.proto.bytes.LosslessUtf8;
+import io.redpoll.platform.bytes.LosslessUtf8;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.TreeMap;

@@ -5,8 +5,8 @@ import static io.redpoll.node.command.CommandException.NOT_A_FLOAT;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.bytes.Doubles;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Slice;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 

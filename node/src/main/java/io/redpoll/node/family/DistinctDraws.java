@@ -1,7 +1,7 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.store.SetBuilder;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Collects different elements from random draws, and gives up if repeats take most of the work. That happens if a
 /// client has filled only a narrow range of hashes. The caller then uses a [RandomChoice].

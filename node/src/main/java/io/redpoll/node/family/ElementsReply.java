@@ -1,7 +1,7 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// The reply of HSCAN, SSCAN and ZSCAN: a cursor and an array. The cursor comes first, but is known only at the end.
 final class ElementsReply {

@@ -9,7 +9,7 @@ import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.JournalKeywords;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Commands that set, show and remove the expiry time of keys.
 public final class ExpiryCommands implements Family {

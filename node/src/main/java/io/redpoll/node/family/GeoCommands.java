@@ -11,7 +11,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.store.Event;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Geographic positions: members of a sorted set whose scores are [GeoHash]es.
 public final class GeoCommands implements Family {

@@ -22,8 +22,8 @@ import io.redpoll.node.command.Options;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.ScoredResult;
 import io.redpoll.node.store.SortedSets;
-import io.redpoll.proto.bytes.Doubles;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 
 /// One call of GEOSEARCH, GEORADIUS or a variant of them: the area, the reply, and the key for the result.

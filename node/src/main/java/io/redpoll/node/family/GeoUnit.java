@@ -2,7 +2,7 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.CommandException.UNKNOWN_UNIT;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 

@@ -15,7 +15,7 @@ import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Hashes;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.math.BigDecimal;
 
 /// Hashes: values by field.

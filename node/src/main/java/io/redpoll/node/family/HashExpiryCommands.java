@@ -16,7 +16,7 @@ import io.redpoll.node.command.Options;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Hashes;
 import io.redpoll.node.store.Strings;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Times to live of single fields of a hash.
 ///

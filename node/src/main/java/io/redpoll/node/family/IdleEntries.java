@@ -5,7 +5,7 @@ import io.redpoll.node.store.StreamGroup;
 import io.redpoll.node.store.StreamGroups;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

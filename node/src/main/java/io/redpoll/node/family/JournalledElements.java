@@ -1,7 +1,7 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 
 /// Journals any number of elements as a series of commands of limited size, because replay needs heap memory for each

@@ -15,7 +15,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 

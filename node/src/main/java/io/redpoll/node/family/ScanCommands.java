@@ -9,7 +9,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.NamePattern;
 import io.redpoll.node.store.Type;
 import io.redpoll.node.store.Visitor;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -7,7 +7,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.NamePattern;
 import io.redpoll.node.command.Options;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 
 /// The options of SCAN, HSCAN, SSCAN and ZSCAN: where to continue, which names to return, and about how many at a time.

@@ -4,8 +4,8 @@ import static io.redpoll.node.command.CommandException.NOT_A_FLOAT;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.store.SortedSets;
-import io.redpoll.proto.bytes.Doubles;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Slice;
 
 /// Reads and writes scores.
 final class Score {

@@ -14,7 +14,7 @@ import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.ScoredSources;
 import io.redpoll.node.store.SetBuilder;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Intersections, unions and differences of sets.
 public final class SetAlgebraCommands implements Family {

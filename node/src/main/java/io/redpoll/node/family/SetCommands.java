@@ -17,7 +17,7 @@ import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.SetBuilder;
 import io.redpoll.node.store.Sets;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.Supplier;
 
 /// Sets: members without order, each once. Commands that combine several sets are in [SetAlgebraCommands].

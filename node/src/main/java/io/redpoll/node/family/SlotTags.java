@@ -1,7 +1,7 @@
 package io.redpoll.node.family;
 
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.NativeBytes;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.NativeBytes;
 import java.nio.charset.StandardCharsets;
 
 /// For every hash slot, a number that hashes to it as a hash tag: `{3560}` in a key puts the key into slot 0.

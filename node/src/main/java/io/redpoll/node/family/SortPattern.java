@@ -2,8 +2,8 @@ package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 
 /// A pattern of SORT's BY and GET. It is a key name, or `key->field` for a hash field. The element replaces the first

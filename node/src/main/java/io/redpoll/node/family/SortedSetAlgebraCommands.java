@@ -18,8 +18,8 @@ import io.redpoll.node.command.Options;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.ScoredResult;
 import io.redpoll.node.store.ScoredSources;
-import io.redpoll.proto.bytes.Doubles;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 

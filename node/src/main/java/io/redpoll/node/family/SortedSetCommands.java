@@ -16,7 +16,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.store.Event;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Sorted sets: members in the order of their scores. Commands that add, count, remove and look up members.
 public final class SortedSetCommands implements Family {

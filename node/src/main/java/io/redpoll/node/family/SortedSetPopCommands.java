@@ -16,7 +16,7 @@ import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.SortedSets;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.concurrent.ThreadLocalRandom;
 
 /// Commands that remove members from either end of a sorted set, and ZRANDMEMBER.

@@ -5,8 +5,8 @@ import static io.redpoll.node.command.CommandException.NOT_A_LEX_RANGE;
 import static io.redpoll.node.command.CommandException.NOT_A_RANGE;
 
 import io.redpoll.node.store.SortedSets;
-import io.redpoll.proto.bytes.Doubles;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Slice;
 
 /// The range of members in a call: parsed and checked by [#of], and converted to ranks by [#find(SortedSets)].
 final class SortedSetRange {

@@ -18,7 +18,7 @@ import io.redpoll.node.store.StreamEntries;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.StreamTrim.References;
 import io.redpoll.node.store.Streams;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Objects;
 
 /// Streams: entries of fields with values, in the order of their ids. Commands for consumer groups are in

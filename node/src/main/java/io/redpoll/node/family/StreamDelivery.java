@@ -9,7 +9,7 @@ import io.redpoll.node.store.StreamEntries;
 import io.redpoll.node.store.StreamGroup;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 

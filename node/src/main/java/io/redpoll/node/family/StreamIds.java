@@ -4,7 +4,7 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.store.StreamEntries;
 import io.redpoll.node.store.StreamId;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 

@@ -13,7 +13,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Options;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

@@ -9,7 +9,7 @@ import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.StreamTrim;
 import io.redpoll.node.store.StreamTrim.References;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 

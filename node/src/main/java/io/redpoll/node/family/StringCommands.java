@@ -21,7 +21,7 @@ import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.WrongTypeException;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.LongSupplier;
 
 /// Strings: plain bytes, numbers and counters.

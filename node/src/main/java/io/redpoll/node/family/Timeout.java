@@ -7,7 +7,7 @@ import static io.redpoll.node.command.CommandException.TIMEOUT_OUT_OF_RANGE;
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.bytes.Doubles;
+import io.redpoll.platform.bytes.Doubles;
 import java.util.regex.Pattern;
 
 /// The timeout of a blocking command.

@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.bytes.Xxh3;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.bytes.Xxh3;
 import java.util.HexFormat;
 
 /// The condition of a command that compares a string: with a value (IFEQ, IFNE) or by digest (IFDEQ, IFDNE).

@@ -2,7 +2,7 @@ package io.redpoll.node.introspection;
 
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Locale;
 
 /// The reply of DEBUG OBJECT.

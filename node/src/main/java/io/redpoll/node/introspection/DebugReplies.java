@@ -2,7 +2,7 @@ package io.redpoll.node.introspection;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 
 /// One example of each type of reply, for authors of client libraries (DEBUG PROTOCOL).

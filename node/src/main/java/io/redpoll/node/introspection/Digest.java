@@ -6,7 +6,7 @@ import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.StreamContent;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;

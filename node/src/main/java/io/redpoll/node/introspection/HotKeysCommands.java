@@ -20,7 +20,7 @@ import io.redpoll.node.metrics.HotKeys;
 import io.redpoll.node.metrics.HotKeys.Found;
 import io.redpoll.node.metrics.HotKeys.Ranked;
 import io.redpoll.node.metrics.HotKeys.Search;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.BitSet;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.redpoll.node.introspection;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 

@@ -9,8 +9,8 @@ import io.redpoll.node.scripting.Functions;
 import io.redpoll.node.scripting.ScriptCache;
 import io.redpoll.node.store.Defragmenter;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.process.MemoryCeiling;
 
 /// INFO memory, from [MemoryFacts].
 public final class MemorySection implements InfoSection {

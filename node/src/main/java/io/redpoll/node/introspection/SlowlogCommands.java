@@ -14,7 +14,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.dispatch.CommandLogs;
 import io.redpoll.node.metrics.CommandLog;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// The logs of slow or large commands: SLOWLOG as in Redis, COMMANDLOG as in Valkey.
 public final class SlowlogCommands implements Family {

@@ -1,7 +1,7 @@
 package io.redpoll.node.journal;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Numbers;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Numbers;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;

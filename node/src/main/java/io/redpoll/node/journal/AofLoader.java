@@ -2,7 +2,7 @@ package io.redpoll.node.journal;
 
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalConfig.Verify;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.file.Path;

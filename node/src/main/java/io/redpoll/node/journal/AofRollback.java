@@ -1,7 +1,7 @@
 package io.redpoll.node.journal;
 
 import io.redpoll.node.config.JournalConfig;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

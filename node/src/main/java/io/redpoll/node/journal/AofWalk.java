@@ -2,8 +2,8 @@ package io.redpoll.node.journal;
 
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.KeyspaceConfig;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.redpoll.node.journal;
 
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.concurrent.TimeUnit;
 
 /// Limits the bytes that are kept for replicas when the process is short of memory, whatever `repl-backlog-size` and

@@ -2,7 +2,7 @@ package io.redpoll.node.journal;
 
 import io.redpoll.node.memory.OutOfMemoryExit;
 import io.redpoll.node.memory.SwappablePages;
-import io.redpoll.proto.bytes.ResidentPages;
+import io.redpoll.platform.bytes.ResidentPages;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;

@@ -1,6 +1,6 @@
 package io.redpoll.node.journal;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.nio.file.Path;
 

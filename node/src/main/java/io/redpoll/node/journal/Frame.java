@@ -1,6 +1,6 @@
 package io.redpoll.node.journal;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import io.redpoll.proto.cluster.Epochs;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;

@@ -2,8 +2,8 @@ package io.redpoll.node.journal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.config.JournalConfig;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.lang.foreign.Arena;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;

@@ -1,6 +1,6 @@
 package io.redpoll.node.journal;
 
-import io.redpoll.proto.bytes.Numbers;
+import io.redpoll.platform.bytes.Numbers;
 import java.nio.charset.StandardCharsets;
 
 /// Converts records to plain commands, for readers that do not know the journal's format: adds SELECT if the database

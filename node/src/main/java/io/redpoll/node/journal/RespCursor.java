@@ -1,7 +1,7 @@
 package io.redpoll.node.journal;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import java.util.function.IntUnaryOperator;
 

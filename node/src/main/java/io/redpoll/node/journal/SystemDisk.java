@@ -1,6 +1,6 @@
 package io.redpoll.node.journal;
 
-import io.redpoll.proto.file.PrivateFiles;
+import io.redpoll.platform.file.PrivateFiles;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -1,7 +1,7 @@
 package io.redpoll.node.memory;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.process.MemoryCeiling;
 
 /// The free blocks of one size, for all threads.
 ///

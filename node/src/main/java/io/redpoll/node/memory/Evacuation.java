@@ -1,6 +1,6 @@
 package io.redpoll.node.memory;
 
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.List;
 
 /// A set of regions that are being emptied to defragment memory. They hand out no more blocks, and are returned to the

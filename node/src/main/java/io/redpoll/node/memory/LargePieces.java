@@ -1,6 +1,6 @@
 package io.redpoll.node.memory;
 
-import io.redpoll.proto.bytes.ResidentPages;
+import io.redpoll.platform.bytes.ResidentPages;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;

@@ -1,6 +1,6 @@
 package io.redpoll.node.memory;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
 import java.util.Queue;

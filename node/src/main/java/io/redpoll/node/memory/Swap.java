@@ -1,7 +1,7 @@
 package io.redpoll.node.memory;
 
-import io.redpoll.proto.bytes.SwappedBuffer;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.SwappedBuffer;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

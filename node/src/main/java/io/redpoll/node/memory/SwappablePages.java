@@ -1,6 +1,6 @@
 package io.redpoll.node.memory;
 
-import io.redpoll.proto.bytes.ResidentPages;
+import io.redpoll.platform.bytes.ResidentPages;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 

@@ -1,6 +1,6 @@
 package io.redpoll.node.metrics;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.redpoll.node.metrics;
 
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

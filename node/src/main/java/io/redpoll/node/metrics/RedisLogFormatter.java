@@ -1,10 +1,10 @@
 package io.redpoll.node.metrics;
 
 import com.google.gson.JsonPrimitive;
+import io.redpoll.platform.process.LogFile;
+import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.platform.time.WarningThrottle;
 import io.redpoll.proto.error.ErrorText;
-import io.redpoll.proto.process.LogFile;
-import io.redpoll.proto.time.MonotonicClock;
-import io.redpoll.proto.time.WarningThrottle;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;

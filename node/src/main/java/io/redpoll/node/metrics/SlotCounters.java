@@ -1,6 +1,6 @@
 package io.redpoll.node.metrics;
 
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 
 /// The cost of commands for each slot. Written by one event loop without synchronization; other threads may read
 /// slightly old values.

@@ -1,8 +1,8 @@
 package io.redpoll.node.metrics;
 
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.dispatch.TooManyClientsException;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.resp.RespWriter;

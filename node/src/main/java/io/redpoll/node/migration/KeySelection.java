@@ -2,7 +2,7 @@ package io.redpoll.node.migration;
 
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -2,11 +2,11 @@ package io.redpoll.node.migration;
 
 import com.google.protobuf.ByteString;
 import io.redpoll.node.dispatch.DispatchContext;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.DeleteCopiesRequest;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SlotMove;

@@ -2,8 +2,8 @@ package io.redpoll.node.migration;
 
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.tls.TlsContext;
-import io.redpoll.proto.net.HostLookups;
-import io.redpoll.proto.net.OutgoingSocket;
+import io.redpoll.platform.net.HostLookups;
+import io.redpoll.platform.net.OutgoingSocket;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;

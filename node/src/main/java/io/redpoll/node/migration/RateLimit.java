@@ -1,6 +1,6 @@
 package io.redpoll.node.migration;
 
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 

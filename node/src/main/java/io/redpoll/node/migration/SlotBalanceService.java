@@ -4,7 +4,7 @@ import io.grpc.stub.StreamObserver;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.config.RebalanceConfig;
 import io.redpoll.node.dispatch.DispatchContext;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.MigrationProgress;
 import io.redpoll.proto.rpc.MigrationRequest;

@@ -2,9 +2,9 @@ package io.redpoll.node.migration;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.SlotRange;
-import io.redpoll.proto.time.MonotonicClock;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;

@@ -1,6 +1,6 @@
 package io.redpoll.node.pubsub;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Sends published messages to the other nodes of a cluster, whose clients may subscribe as well.
 ///

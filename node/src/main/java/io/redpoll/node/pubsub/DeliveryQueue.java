@@ -1,7 +1,7 @@
 package io.redpoll.node.pubsub;
 
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;

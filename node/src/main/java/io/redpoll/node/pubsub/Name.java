@@ -1,7 +1,7 @@
 package io.redpoll.node.pubsub;
 
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

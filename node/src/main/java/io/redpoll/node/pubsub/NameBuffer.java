@@ -2,7 +2,7 @@ package io.redpoll.node.pubsub;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Holds one [Name] at a time outside the heap, where pattern matching works. A lasting copy in each name would be
 /// freed only by the garbage collector, so clients could pile them up. Used by one thread.

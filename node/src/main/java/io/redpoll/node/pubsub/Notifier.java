@@ -3,7 +3,7 @@ package io.redpoll.node.pubsub;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.config.EventClass;
 import io.redpoll.node.store.Event;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;

@@ -2,8 +2,8 @@ package io.redpoll.node.pubsub;
 
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.ShrinkingSet;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.redpoll.node.pubsub;
 
 import io.redpoll.node.command.Session;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -20,7 +20,7 @@ import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.NamePattern;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.store.LoadLimit;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 
 /// The commands of pub/sub: SUBSCRIBE, PUBLISH and similar ones.
 public final class PubSubCommands implements Family {

@@ -6,7 +6,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.Slab;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,6 +1,6 @@
 package io.redpoll.node.rdb;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// The checksum of Redis's payloads and files: CRC-64 by Jones, reflected, without inversion (crc64.c). Processes eight
 /// bytes at a time, with a table for each of them.

@@ -8,7 +8,7 @@ import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams.SharedNames;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespLimits;
 import java.util.Objects;
 import java.util.function.IntFunction;

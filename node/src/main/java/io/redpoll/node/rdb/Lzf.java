@@ -1,6 +1,6 @@
 package io.redpoll.node.rdb;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import java.util.Arrays;
 
 /// The compression of strings in RDB files: runs of plain bytes, and references to earlier bytes.

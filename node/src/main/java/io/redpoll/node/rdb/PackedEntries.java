@@ -1,8 +1,8 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.BackLength;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 
 /// Iterates over the entries of a packed block from an untrusted source: a listpack, or one of its predecessors,
 /// ziplist and zipmap. Every byte is checked.

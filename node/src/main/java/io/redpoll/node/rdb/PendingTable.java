@@ -1,7 +1,7 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.StreamId;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// Finds the pending entries of one consumer group while a stream is being read: the file first lists all of them in
 /// the order of their ids, and then the ids of each consumer.

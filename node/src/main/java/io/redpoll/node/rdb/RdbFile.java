@@ -1,8 +1,8 @@
 package io.redpoll.node.rdb;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.NativeBytes;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.NativeBytes;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.foreign.Arena;

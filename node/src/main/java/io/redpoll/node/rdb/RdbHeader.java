@@ -1,6 +1,6 @@
 package io.redpoll.node.rdb;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 
 /// The first bytes of an RDB file: the name of the server that defined the format, and the version.

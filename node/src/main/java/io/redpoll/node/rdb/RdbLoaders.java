@@ -1,9 +1,9 @@
 package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.process.Cores;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.Cores;
+import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -3,7 +3,7 @@ package io.redpoll.node.rdb;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Strings;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Puts the entries of [RdbPart]s into a keyspace. Used by one thread at a time, which holds no slot lock.
 final class RdbPartLoader implements AutoCloseable {

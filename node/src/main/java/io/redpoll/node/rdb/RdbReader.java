@@ -3,10 +3,10 @@ package io.redpoll.node.rdb;
 import io.redpoll.node.rdb.PackedEntries.Format;
 import io.redpoll.node.store.Hashes;
 import io.redpoll.node.store.Strings;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MeasuredHeap;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MeasuredHeap;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.nio.charset.StandardCharsets;
 
 /// Reads values in the format of RDB files and DUMP payloads, in every encoding that Redis has ever used for its core

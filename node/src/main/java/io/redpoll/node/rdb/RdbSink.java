@@ -2,7 +2,7 @@ package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams.SharedNames;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 
 /// Receives a value that an [RdbReader] reads, in order: one call for a string, one for each element of a collection,

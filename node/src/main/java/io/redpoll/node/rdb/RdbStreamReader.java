@@ -4,8 +4,8 @@ import io.redpoll.node.rdb.PackedEntries.Format;
 import io.redpoll.node.store.StreamGroup;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Streams;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 

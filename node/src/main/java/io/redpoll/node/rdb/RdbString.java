@@ -3,9 +3,9 @@ package io.redpoll.node.rdb;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.memory.Swap;
-import io.redpoll.proto.bytes.GrowingBuffers;
-import io.redpoll.proto.bytes.Numbers;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.GrowingBuffers;
+import io.redpoll.platform.bytes.Numbers;
+import io.redpoll.platform.bytes.Slice;
 import java.lang.foreign.Arena;
 import org.jspecify.annotations.Nullable;
 

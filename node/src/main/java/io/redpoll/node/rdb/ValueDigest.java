@@ -2,7 +2,7 @@ package io.redpoll.node.rdb;
 
 import io.redpoll.node.store.HyperLogLogs;
 import io.redpoll.node.store.StreamId;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 
 /// A 64-bit digest that is the same for equal values, however they are encoded in an RDB file, and almost certainly

@@ -3,7 +3,7 @@ package io.redpoll.node.rdb;
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Strings;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 
 /// Estimates the most memory that a value takes in the store, which may be many times its size in RDB.

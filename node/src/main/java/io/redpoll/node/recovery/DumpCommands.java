@@ -25,10 +25,10 @@ import io.redpoll.node.rdb.RdbWriter;
 import io.redpoll.node.rdb.ValueSize;
 import io.redpoll.node.store.Strings;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.process.MemoryReservation;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryReservation;
 import java.util.function.Supplier;
 
 /// DUMP and RESTORE: values in a format that other servers can read, too.

@@ -7,7 +7,7 @@ import io.redpoll.node.rdb.RdbOpcode;
 import io.redpoll.node.rdb.RdbReader;
 import io.redpoll.node.rdb.RdbString;
 import io.redpoll.node.rdb.RdbWriter;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.List;
 import java.util.function.Consumer;
 

@@ -2,8 +2,8 @@ package io.redpoll.node.recovery;
 
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
-import io.redpoll.proto.bytes.BufferTooLongException;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.BufferTooLongException;
+import io.redpoll.platform.bytes.Slice;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Consumer;

@@ -4,7 +4,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.file.PrivateFiles;
+import io.redpoll.platform.file.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;

@@ -2,7 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.consensus.Quorum;
 import io.redpoll.node.consensus.ReplicationChain;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -7,7 +7,7 @@ import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.store.LoadLimit;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.rpc.Welcome;

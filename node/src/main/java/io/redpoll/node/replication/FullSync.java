@@ -7,7 +7,7 @@ import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.recovery.ReceivedCommands;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.ReplicaFullException;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

@@ -11,8 +11,8 @@ import io.redpoll.node.recovery.Rewriter;
 import io.redpoll.node.recovery.Saver;
 import io.redpoll.node.recovery.SnapshotStarter;
 import io.redpoll.node.store.Keyspace;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Position;
-import io.redpoll.proto.time.MonotonicClock;
 import java.util.function.BooleanSupplier;
 
 /// This node's copy of the shard: the keyspace, its journal, and the classes that save both to disk.

@@ -6,7 +6,7 @@ import io.redpoll.node.consensus.Follower;
 import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.consensus.Lease;
 import io.redpoll.node.consensus.NodeIdentity;
-import io.redpoll.proto.net.EventLoops;
+import io.redpoll.platform.net.EventLoops;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.Publication;
 import java.util.concurrent.TimeUnit;

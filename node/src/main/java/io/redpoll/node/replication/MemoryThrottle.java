@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 
 /// Slows down a replication stream while the process is near its memory ceiling, so that compaction and the

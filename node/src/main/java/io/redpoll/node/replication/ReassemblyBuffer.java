@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.store.LoadLimit;
-import io.redpoll.proto.bytes.BufferTooLongException;
-import io.redpoll.proto.bytes.GrowingBuffers;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.process.ForcedReservation;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.BufferTooLongException;
+import io.redpoll.platform.bytes.GrowingBuffers;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.process.ForcedReservation;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.nio.ByteBuffer;
 
 /// Collects bytes that arrive in parts into one contiguous block outside the heap. Used by one thread.

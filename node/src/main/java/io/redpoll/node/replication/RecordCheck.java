@@ -4,7 +4,7 @@ import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.journal.Frame;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;

@@ -2,7 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.bus.Publications;
 import io.redpoll.node.pubsub.Broadcast;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.rpc.Publication;
 
 /// Sends messages that are published on a master to the clients of its replicas, as Redis does without a cluster. They

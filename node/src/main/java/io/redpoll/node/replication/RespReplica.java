@@ -7,7 +7,7 @@ import io.redpoll.node.command.ReplicaIntroduction;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.recovery.Saver;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;

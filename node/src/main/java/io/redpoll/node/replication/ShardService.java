@@ -7,7 +7,7 @@ import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotOwnership;
 import io.redpoll.node.config.HostAndPort;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.ParsedSize;

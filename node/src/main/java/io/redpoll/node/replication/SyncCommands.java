@@ -17,7 +17,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.ReplicaIntroduction;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Redis's own replication protocol, in which a redis-server, redis-cli or a tool follows this node.
 public final class SyncCommands implements Family {

@@ -2,11 +2,11 @@ package io.redpoll.node.replication;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.LeaseRequest;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
-import io.redpoll.proto.time.MonotonicClock;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -5,10 +5,10 @@ import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.MemoryQuota;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.HeapGrant;
-import io.redpoll.proto.process.MeasuredHeap;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.process.HeapGrant;
+import io.redpoll.platform.process.MeasuredHeap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 

@@ -13,7 +13,7 @@ import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.LuaTable;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.ScriptFlags;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;

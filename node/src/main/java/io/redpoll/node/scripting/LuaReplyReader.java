@@ -13,8 +13,8 @@ import static io.redpoll.node.scripting.ReplyFields.VERBATIM;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
-import io.redpoll.proto.bytes.Doubles;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Memory;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 

@@ -7,12 +7,12 @@ import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.MemoryQuota;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.HeapGrant;
-import io.redpoll.proto.process.MeasuredHeap;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.process.HeapGrant;
+import io.redpoll.platform.process.MeasuredHeap;
+import io.redpoll.platform.process.MemoryCeiling;
 
 /// The heap that one thread's script uses while it is compiled or runs. A small script is not charged.
 final class ScriptQuota implements MemoryQuota {

@@ -12,7 +12,7 @@ import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.command.UndeclaredKeyException;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.LongCommands;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.Comparator;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;

@@ -3,7 +3,7 @@ package io.redpoll.node.security;
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

@@ -1,7 +1,7 @@
 package io.redpoll.node.security;
 
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.file.DurableFile;
+import io.redpoll.platform.file.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

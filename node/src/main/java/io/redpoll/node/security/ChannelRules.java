@@ -1,6 +1,6 @@
 package io.redpoll.node.security;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

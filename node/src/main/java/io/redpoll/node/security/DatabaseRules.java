@@ -3,7 +3,7 @@ package io.redpoll.node.security;
 import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Group;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -3,7 +3,7 @@ package io.redpoll.node.security;
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.User;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 
 /// Why a user may not run a command.

@@ -2,7 +2,7 @@ package io.redpoll.node.security;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.KeyAccess;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -2,9 +2,9 @@ package io.redpoll.node.security;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Flag;
-import io.redpoll.proto.bytes.Glob;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Glob;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;

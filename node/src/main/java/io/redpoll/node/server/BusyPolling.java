@@ -2,7 +2,7 @@ package io.redpoll.node.server;
 
 import io.netty.channel.SelectStrategy;
 import io.netty.util.IntSupplier;
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 

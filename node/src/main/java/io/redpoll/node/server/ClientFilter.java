@@ -9,7 +9,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Options;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.security.Users;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;

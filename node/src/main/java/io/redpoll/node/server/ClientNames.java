@@ -1,7 +1,7 @@
 package io.redpoll.node.server;
 
 import io.redpoll.node.command.CommandException;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Checks the names of clients and their libraries: they must not break the lines of CLIENT LIST.
 final class ClientNames {

@@ -5,8 +5,8 @@ import io.netty.channel.Channel;
 import io.redpoll.node.command.ReplyGate;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Sessions;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.resp.RespWriter;
-import io.redpoll.proto.time.MonotonicClock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 

@@ -2,7 +2,7 @@ package io.redpoll.node.server;
 
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Session;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// The types of clients that CLIENT LIST and CLIENT KILL know. The type `replica` matches only Redis servers, and
 /// `master` matches no client, because nodes talk to each other over another port.

@@ -8,7 +8,7 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.OutputLimits;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.security.Users;
-import io.redpoll.proto.net.FileDescriptors;
+import io.redpoll.platform.net.FileDescriptors;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;

@@ -19,7 +19,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.security.Users;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

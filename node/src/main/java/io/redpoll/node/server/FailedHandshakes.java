@@ -1,6 +1,6 @@
 package io.redpoll.node.server;
 
-import io.redpoll.proto.net.RefusalLog;
+import io.redpoll.platform.net.RefusalLog;
 import java.net.InetAddress;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;

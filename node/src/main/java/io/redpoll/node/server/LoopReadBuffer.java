@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 
 /// Lets all connections of an event loop share one read buffer: the requests of each read are run before the next read
 /// begins, and incomplete ones are copied. Allocating 64 KiB for each read would take longer than running a command.

@@ -4,7 +4,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
-import io.redpoll.proto.net.HandshakeLimit;
+import io.redpoll.platform.net.HandshakeLimit;
 
 /// Takes the event loop's [ReusedBuffer] back from a TLS handler whose engine has stopped in the middle of a read.
 /// Sits before that handler.

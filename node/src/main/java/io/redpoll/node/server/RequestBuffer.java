@@ -2,7 +2,7 @@ package io.redpoll.node.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.redpoll.proto.bytes.GrowingBuffers;
+import io.redpoll.platform.bytes.GrowingBuffers;
 import org.jspecify.annotations.Nullable;
 
 /// The bytes that a client has sent and that have not run yet: an incomplete request, or requests that must wait.

@@ -5,7 +5,7 @@ import io.redpoll.node.config.Dialect;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
-import io.redpoll.proto.process.ServiceManager;
+import io.redpoll.platform.process.ServiceManager;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.security.SecureRandom;

@@ -5,8 +5,8 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MemoryCeiling;
 
 /// One thread's handle to the keyspace: it holds the thread's memory cache and its reusable views of each data type.
 ///

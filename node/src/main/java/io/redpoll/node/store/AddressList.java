@@ -2,7 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// An off-heap list of the addresses of blocks. A short list is one array. A long one is divided into pages, so that an
 /// insertion or a removal moves few addresses.

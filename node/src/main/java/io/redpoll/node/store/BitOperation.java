@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// The bit operations of BITOP. The bits after the end of a source are 0.
 public enum BitOperation {

@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 
 /// Strings as arrays of bits that are changed in place. To read them, use [Strings#get(Slice)] and [Bits].

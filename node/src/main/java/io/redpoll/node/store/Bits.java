@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// Bits of off-heap bytes. They are counted from 0, the highest bit of each byte first, as SETBIT counts them.
 ///

@@ -2,7 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// Moves blocks out of memory regions that are being emptied. The caller then updates the references to a moved block.
 ///

@@ -2,9 +2,9 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MemoryCeiling;
 
 /// A long list: a chain of [ListChunk]s, none of them empty.
 ///

@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// An off-heap B+tree whose entries can be found by key and by rank, because inner nodes store the number of entries
 /// below them. An entry is a key of 8 or 16 bytes and an item of 8.

@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.stream.LongStream;
 
 /// One numbered database: the tables and counters of its slots. A slot's lock guards its entries; counters may be read

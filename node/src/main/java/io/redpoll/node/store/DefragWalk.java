@@ -2,9 +2,9 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 

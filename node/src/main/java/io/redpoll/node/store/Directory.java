@@ -2,7 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// The table of a slot with more than a thousand keys: references to its segments, indexed by the leading bits of the
 /// hash (extendible hashing). A segment with a smaller depth than the directory has several adjacent entries.

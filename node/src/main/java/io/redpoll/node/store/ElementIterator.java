@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Doubles;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Doubles;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 

@@ -74,7 +74,7 @@ public enum Event {
     XGROUP_CREATECONSUMER(EventClass.STREAM, "xgroup-createconsumer"),
     XGROUP_DELCONSUMER(EventClass.STREAM, "xgroup-delconsumer"),
 
-    /// The key has expired. Reported by [KeyChangeListener#removed(int, io.redpoll.proto.bytes.Slice, Removal)],
+    /// The key has expired. Reported by [KeyChangeListener#removed(int, io.redpoll.platform.bytes.Slice, Removal)],
     /// not by a command.
     EXPIRED(EventClass.EXPIRED, "expired"),
     /// The key was removed because memory was short. Reported like [#EXPIRED].

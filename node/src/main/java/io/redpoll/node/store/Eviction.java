@@ -2,9 +2,9 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.config.KeyspaceConfig;
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.SplittableRandom;
 
 /// Evicts keys when memory is short. It samples a few adjacent keys of a table, and evicts the best candidate according

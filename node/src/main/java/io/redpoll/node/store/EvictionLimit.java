@@ -5,7 +5,7 @@ import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.ProcessMemoryLimit;
 import io.redpoll.node.memory.ShortageTimer;
 import io.redpoll.node.memory.Slab;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.OptionalLong;
 
 /// The size of the data above which keys are evicted or writes are refused: `maxmemory`, or less if the process takes

@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.BooleanSupplier;
 
 /// Removes expired keys and expired fields of hashes. Each call removes the keys that are due, up to a limit for

@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 
 /// Removes the expired fields of a hash, and the hash itself if no field is left. One object for each [Access]; the
 /// slot is locked.

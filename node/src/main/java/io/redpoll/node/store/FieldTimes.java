@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// The expiry times of a hash's fields. This class defines the layout and finds due fields.
 ///

@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// A packed set of whole numbers in ascending order, all with as many bytes as the widest one needs.
 ///

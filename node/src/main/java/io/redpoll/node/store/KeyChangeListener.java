@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Receives the changes of keys in the store. Called with the key's slot locked; the slice is valid during the call
 /// only. An implementation must not touch the keyspace.

@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 
 /// The layout of a key's record: the key with all that belongs to it, in one block of memory.
 ///

@@ -2,8 +2,8 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 
 /// One thread's view of the hash tables of a database, one for each slot. Finds, creates, replaces and removes records;

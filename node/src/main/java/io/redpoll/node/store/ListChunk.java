@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 
 /// A piece of a long list: a [Listpack] with room before and after it, so that an end of the list can grow and shrink
 /// without moving the other elements. This class defines the layout; [ChunkChain] maintains the links.

@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Numbers;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Numbers;
+import io.redpoll.platform.bytes.Slice;
 
 /// A packed block: consecutive strings and whole numbers, which can be read in both directions.
 ///

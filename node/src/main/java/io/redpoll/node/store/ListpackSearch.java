@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.BitSet;
 
 /// Finds fields or members in the listpack of one value. Used by one thread.

@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Numbers;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Numbers;
+import io.redpoll.platform.bytes.Slice;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 

@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 
 /// A field of a large hash, or a member of a large set or sorted set, in one block of memory. This class defines the
 /// layout.

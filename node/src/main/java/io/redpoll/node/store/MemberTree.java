@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 
 /// The tree that orders the members of a large sorted set by score, and by their bytes if scores are equal. Its items
 /// are the addresses of [MemberRecord]s, which store the score in their word.

@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.Slab;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 
 /// Prefetches the buckets and then the records of many keys into the CPU cache.

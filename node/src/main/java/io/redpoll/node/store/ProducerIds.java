@@ -6,8 +6,8 @@ import static io.redpoll.node.store.StreamProducers.LIST;
 import static io.redpoll.node.store.StreamProducers.NEXT;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 
 /// Finds and changes the ids of idempotent producers of the stream that [Streams] has claimed.

@@ -2,10 +2,10 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;

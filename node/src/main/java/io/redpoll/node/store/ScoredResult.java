@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// A temporary sorted set that a command builds, in order to store it at a key or to reply with it.
 ///

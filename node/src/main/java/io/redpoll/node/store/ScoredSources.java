@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;

@@ -2,7 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import java.util.function.LongConsumer;
 
 /// A hash table of up to a thousand records: a header line and buckets of one cache line each. This class defines the

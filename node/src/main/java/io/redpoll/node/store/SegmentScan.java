@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import java.util.function.LongPredicate;
 
 /// Iterates over the records of a table in the order of their hashes, which does not change when the table grows. A

@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;

@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.atomic.AtomicInteger;

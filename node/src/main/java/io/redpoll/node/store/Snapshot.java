@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.Slice;
 import java.lang.invoke.VarHandle;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 
 /// Receives the records of a snapshot, each exactly once, in no order.
 ///

@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.function.IntFunction;
 
 /// Consecutive entries of a stream in one [Listpack], in Redis's format (t_stream.c), so that they can be copied to and

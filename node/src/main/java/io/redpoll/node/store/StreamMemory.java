@@ -2,8 +2,8 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 
 /// Frees and copies the parts of a stream that are stored outside its key's record.
 final class StreamMemory {

@@ -1,9 +1,9 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MemoryCeiling;
 
 /// For defragmentation, moves the parts of one stream at a time: first its chunks, then each group with its
 /// consumers and their pending entries, and then each producer with its ids.

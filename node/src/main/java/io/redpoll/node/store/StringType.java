@@ -2,7 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.config.EncodingConfig;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Numbers;
+import io.redpoll.platform.bytes.Numbers;
 
 /// Strings, which are always in the record as a whole.
 final class StringType implements ValueType {

@@ -1,8 +1,8 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Numbers;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Numbers;
+import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 
 /// String values: plain bytes and decimal numbers.

@@ -2,7 +2,7 @@ package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SizeClass;
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// One block of a [CountedTree]: a leaf with entries, or an inner node with references to its children. This class
 /// defines the layout; the tree decides when nodes are split, merged or removed.

@@ -1,6 +1,6 @@
 package io.redpoll.node.store;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.List;
 
 /// The types of values, with the numbers that records contain: Redis's object types (server.h, OBJ_STRING and so on).

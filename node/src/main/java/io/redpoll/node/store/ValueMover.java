@@ -1,7 +1,7 @@
 package io.redpoll.node.store;
 
 import io.redpoll.node.memory.SlabCache;
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import java.util.function.LongConsumer;
 
 /// For defragmentation, moves the parts of a value that are stored outside its key's record: members and their tables,

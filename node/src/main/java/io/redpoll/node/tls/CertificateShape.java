@@ -1,6 +1,6 @@
 package io.redpoll.node.tls;
 
-import io.redpoll.proto.net.IndefiniteLengths;
+import io.redpoll.platform.net.IndefiniteLengths;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.util.regex.Pattern;

@@ -1,6 +1,6 @@
 package io.redpoll.node.tls;
 
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;

@@ -4,14 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.bus.FakeControl;
 import io.redpoll.node.config.HostAndPort;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.cluster.MapChanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.proto.rpc.SlotMove;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.node.bus.FakeControl;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ProposalReply;
 import io.redpoll.testing.Await;

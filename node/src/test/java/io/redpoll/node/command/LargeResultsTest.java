@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 

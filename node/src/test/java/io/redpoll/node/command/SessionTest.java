@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.redpoll.proto.bytes.BufferTooLongException;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.BufferTooLongException;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

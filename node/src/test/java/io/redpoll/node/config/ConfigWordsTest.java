@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.redpoll.proto.bytes.LosslessUtf8;
+import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.testing.Seed;
 import java.util.List;
 import java.util.Objects;

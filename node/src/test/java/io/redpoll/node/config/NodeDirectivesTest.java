@@ -11,7 +11,7 @@ import io.redpoll.node.config.JournalConfig.Fsync;
 import io.redpoll.node.config.JournalConfig.Verify;
 import io.redpoll.node.config.OutputLimits.Limit;
 import io.redpoll.node.metrics.RedisLogFormatter;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

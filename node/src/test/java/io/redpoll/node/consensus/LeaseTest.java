@@ -2,7 +2,7 @@ package io.redpoll.node.consensus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 

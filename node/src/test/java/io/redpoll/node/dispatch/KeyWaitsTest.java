@@ -23,7 +23,7 @@ import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Await;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;

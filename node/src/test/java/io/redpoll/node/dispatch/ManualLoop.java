@@ -3,7 +3,7 @@ package io.redpoll.node.dispatch;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;

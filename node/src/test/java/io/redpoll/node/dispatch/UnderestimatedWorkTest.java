@@ -39,7 +39,7 @@ import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Type;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespCommands;

@@ -2,8 +2,8 @@ package io.redpoll.node.family;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.proto.bytes.NativeBytes;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.NativeBytes;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Rotates;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

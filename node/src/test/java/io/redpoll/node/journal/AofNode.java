@@ -3,7 +3,7 @@ package io.redpoll.node.journal;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.JournalConfig.Fsync;
 import io.redpoll.node.config.JournalConfigs;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.config.JournalConfig.Fsync;
 import io.redpoll.node.config.JournalConfigs;
 import io.redpoll.node.metrics.Clock;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.nio.ByteBuffer;

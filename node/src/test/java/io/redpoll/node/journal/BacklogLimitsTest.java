@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.JournalConfigs;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;

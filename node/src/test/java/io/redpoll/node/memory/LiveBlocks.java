@@ -1,6 +1,6 @@
 package io.redpoll.node.memory;
 
-import io.redpoll.proto.bytes.MemoryChecker;
+import io.redpoll.platform.bytes.MemoryChecker;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.atomic.AtomicReference;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.metrics.HotKeys.Cost;
 import io.redpoll.node.metrics.HotKeys.Search;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.redpoll.node.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import org.junit.jupiter.api.Test;
 
 class TopKeysTest {

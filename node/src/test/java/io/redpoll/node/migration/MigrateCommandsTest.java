@@ -8,7 +8,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.recovery.AllKinds;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.ReplicationGrpc;

@@ -3,8 +3,8 @@ package io.redpoll.node.migration;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.redpoll.node.store.Strings;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.io.UncheckedIOException;
 import org.junit.jupiter.api.Test;
 

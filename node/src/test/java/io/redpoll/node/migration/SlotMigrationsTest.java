@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.command.BackgroundWork;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.TransferSlots.Step;
 import io.redpoll.testing.Await;

@@ -9,7 +9,7 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.testing.Rotates;
 import java.nio.charset.StandardCharsets;

@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Session;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.testing.Seed;
 import java.lang.management.ManagementFactory;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.memory.Allocations;
 import io.redpoll.node.memory.Slab;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

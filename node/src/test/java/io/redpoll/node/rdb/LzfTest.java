@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 import io.redpoll.testing.Seed;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -25,7 +25,7 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.MemoryDisk;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.store.Keyspace;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.util.List;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.BackupReply;
 import io.redpoll.proto.rpc.BackupRequest;
 import io.redpoll.proto.rpc.MakeCut;
 import io.redpoll.proto.rpc.PrepareCut;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.redpoll.node.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.proto.process.MemoryCeiling;
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 

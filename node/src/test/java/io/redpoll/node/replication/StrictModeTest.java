@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.node.config.StrictConfig;
-import io.redpoll.proto.bytes.HashSlot;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.rpc.ClusterMap;

@@ -14,7 +14,7 @@ import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.RecentEntries;
 import io.redpoll.node.server.LogWatch;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;

@@ -13,7 +13,7 @@ import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.RandomCalls;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Seed;
 import java.io.IOException;

@@ -11,7 +11,7 @@ import io.redpoll.node.command.Sessions;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.server.LogWatch;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.Proposal;
 import io.redpoll.proto.rpc.ProposalReply;

@@ -15,7 +15,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
-import io.redpoll.proto.bytes.GrowingBuffers;
+import io.redpoll.platform.bytes.GrowingBuffers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;

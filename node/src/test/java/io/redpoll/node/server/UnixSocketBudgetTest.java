@@ -11,7 +11,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.UnixChannel;
-import io.redpoll.proto.net.EventLoops;
+import io.redpoll.platform.net.EventLoops;
 import io.redpoll.testing.Await;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;

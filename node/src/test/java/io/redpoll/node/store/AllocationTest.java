@@ -4,7 +4,7 @@ import static io.redpoll.testing.Need.TIME;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.sun.management.ThreadMXBean;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Needs;
 import java.lang.management.ManagementFactory;
 import java.util.function.IntToLongFunction;

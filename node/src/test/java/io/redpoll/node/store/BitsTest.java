@@ -2,7 +2,7 @@ package io.redpoll.node.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Seed;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
 import io.redpoll.node.memory.Allocations;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

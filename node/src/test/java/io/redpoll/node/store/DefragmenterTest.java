@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.config.DefragConfig;
 import io.redpoll.node.config.EvictionPolicy;
 import io.redpoll.node.memory.Slab;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;

@@ -2,7 +2,7 @@ package io.redpoll.node.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.KeyspaceConfig;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.HeapBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

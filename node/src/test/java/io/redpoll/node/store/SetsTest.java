@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.proto.bytes.KeyHash;
-import io.redpoll.proto.bytes.Memory;
-import io.redpoll.proto.bytes.Numbers;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.KeyHash;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Numbers;
+import io.redpoll.platform.bytes.Slice;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Seed;
 import java.util.Comparator;

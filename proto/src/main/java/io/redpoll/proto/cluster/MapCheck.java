@@ -1,9 +1,9 @@
 package io.redpoll.proto.cluster;
 
 import com.google.protobuf.Message;
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.peer.ParsedSize;
-import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotRange;

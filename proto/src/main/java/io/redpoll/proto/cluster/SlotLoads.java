@@ -1,6 +1,6 @@
 package io.redpoll.proto.cluster;
 
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import java.util.function.IntToDoubleFunction;
 
 /// The load of each slot of a cluster, in keys, bytes and processor time.

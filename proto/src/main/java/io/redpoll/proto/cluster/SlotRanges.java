@@ -1,6 +1,6 @@
 package io.redpoll.proto.cluster;
 
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.rpc.SlotRange;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -9,7 +9,7 @@ import io.grpc.Status;
 import io.grpc.StatusOr;
 import io.grpc.SynchronizationContext;
 import io.grpc.netty.NettyChannelBuilder;
-import io.redpoll.proto.net.HostLookups;
+import io.redpoll.platform.net.HostLookups;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;

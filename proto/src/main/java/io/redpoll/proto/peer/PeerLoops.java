@@ -4,8 +4,8 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.redpoll.proto.net.EventLoops;
-import io.redpoll.proto.process.Cores;
+import io.redpoll.platform.net.EventLoops;
+import io.redpoll.platform.process.Cores;
 
 /// The event loops of gRPC connections in this process. They run no commands, so a busy client delays no heartbeat.
 final class PeerLoops extends MultiThreadIoEventLoopGroup {

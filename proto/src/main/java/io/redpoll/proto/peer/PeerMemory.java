@@ -1,9 +1,9 @@
 package io.redpoll.proto.peer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.redpoll.proto.process.HeapAccount;
-import io.redpoll.proto.process.HeapBudget;
-import io.redpoll.proto.process.MemoryCeiling;
+import io.redpoll.platform.process.HeapAccount;
+import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.platform.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

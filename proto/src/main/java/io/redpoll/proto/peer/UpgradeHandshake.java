@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.redpoll.proto.bytes.LosslessUtf8;
+import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.proto.peer.PeerErrors.LoginException;
 import io.redpoll.proto.peer.PeerErrors.OtherServerException;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.redpoll.proto.resp;
 
-import io.redpoll.proto.bytes.Memory;
+import io.redpoll.platform.bytes.Memory;
 
 /// Splits an inline command into arguments, by Redis's rules, which are similar to those of a shell (sds.c,
 /// sdssplitargs): arguments are separated by blanks, and vertical tabs and form feeds are ignored only before an

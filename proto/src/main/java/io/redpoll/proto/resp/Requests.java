@@ -1,6 +1,6 @@
 package io.redpoll.proto.resp;
 
-import io.redpoll.proto.process.MeasuredHeap;
+import io.redpoll.platform.process.MeasuredHeap;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.redpoll.proto.resp;
 
-import io.redpoll.proto.bytes.Slice;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.HeapBudget;
 
 /// The limits for the requests of a client.
 ///

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.redpoll.proto.net.HostLookups;
+import io.redpoll.platform.net.HostLookups;
 import io.redpoll.testing.Await;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannelConfig;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.redpoll.proto.net.RefusalLog;
+import io.redpoll.platform.net.RefusalLog;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -3,7 +3,7 @@ package io.redpoll.proto.resp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.redpoll.proto.bytes.Chance;
+import io.redpoll.testing.Chance;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.redpoll.proto.bytes.BufferTooLongException;
-import io.redpoll.proto.bytes.Chance;
-import io.redpoll.proto.bytes.Slice;
+import io.redpoll.platform.bytes.BufferTooLongException;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.testing.Chance;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package io.redpoll.sentinel.channel;
 
 import io.redpoll.node.tls.TlsContext;
-import io.redpoll.proto.bytes.LosslessUtf8;
-import io.redpoll.proto.net.HostLookups;
-import io.redpoll.proto.net.OutgoingSocket;
+import io.redpoll.platform.bytes.LosslessUtf8;
+import io.redpoll.platform.net.HostLookups;
+import io.redpoll.platform.net.OutgoingSocket;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.config;
 
-import io.redpoll.proto.file.DurableFile;
+import io.redpoll.platform.file.DurableFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;

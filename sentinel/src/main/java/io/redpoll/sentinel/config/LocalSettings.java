@@ -8,7 +8,7 @@ import io.redpoll.node.config.ConfigLines;
 import io.redpoll.node.config.SentinelDirectives;
 import io.redpoll.node.config.Setting;
 import io.redpoll.node.config.Settings;
-import io.redpoll.proto.process.HeapBudget;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import java.nio.file.Files;

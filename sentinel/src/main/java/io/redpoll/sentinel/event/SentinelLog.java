@@ -2,8 +2,8 @@ package io.redpoll.sentinel.event;
 
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.metrics.RedisLogFormatter;
-import io.redpoll.proto.time.MonotonicClock;
-import io.redpoll.proto.time.WarningThrottle;
+import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.platform.time.WarningThrottle;
 import java.io.PrintStream;
 import java.time.Clock;
 import java.util.logging.Formatter;

@@ -1,7 +1,7 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.SentinelEntry;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.cluster.Epochs;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
@@ -10,7 +11,6 @@ import io.redpoll.proto.rpc.LeaseTerms;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.PromiseRequest;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Observation;
 import io.redpoll.sentinel.state.ControlState;

@@ -2,6 +2,7 @@ package io.redpoll.sentinel.failover;
 
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
@@ -12,7 +13,6 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PromiseReply;
 import io.redpoll.proto.rpc.PromiseRequest;
 import io.redpoll.proto.rpc.StatusReply;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;

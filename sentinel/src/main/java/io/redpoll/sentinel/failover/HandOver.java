@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.failover;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.HandOverGoal;
 import io.redpoll.proto.rpc.HandOverRequest;
@@ -9,7 +10,6 @@ import io.redpoll.proto.rpc.PauseRequest;
 import io.redpoll.proto.rpc.Position;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;

@@ -1,10 +1,10 @@
 package io.redpoll.sentinel.failover;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.LeaseTerms;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Role;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.Leases;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;

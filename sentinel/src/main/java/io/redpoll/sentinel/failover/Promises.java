@@ -1,8 +1,8 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PromiseReply;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.state.Shard;
 import java.util.HashMap;

@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.failover;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Learn;
@@ -8,7 +9,6 @@ import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;

@@ -2,10 +2,10 @@ package io.redpoll.sentinel.failover;
 
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.FollowRequest;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.StatusReply;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Observation;

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.failover;
 
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -9,7 +10,6 @@ import io.redpoll.proto.rpc.KeepData;
 import io.redpoll.proto.rpc.Learn;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.StatusReply;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.health.Observation;

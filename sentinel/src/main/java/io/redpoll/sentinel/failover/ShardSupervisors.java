@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.failover;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.EndLeaseRequest;
 import io.redpoll.proto.rpc.HandOverGoal;
@@ -8,7 +9,6 @@ import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.HandOverRequest;
 import io.redpoll.proto.rpc.MarkNode;
 import io.redpoll.proto.rpc.NodeEntry;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.Leases;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;

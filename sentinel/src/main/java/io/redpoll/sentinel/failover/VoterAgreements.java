@@ -1,11 +1,11 @@
 package io.redpoll.sentinel.failover;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.CancelRemoval;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.StatusReply;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;

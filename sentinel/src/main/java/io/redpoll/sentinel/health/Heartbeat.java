@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.health;
 
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.sentinel.channel.Probe;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;

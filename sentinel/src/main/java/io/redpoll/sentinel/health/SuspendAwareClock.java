@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.health;
 
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 
 /// A clock that stops while this process is suspended or waits for a processor.
 ///

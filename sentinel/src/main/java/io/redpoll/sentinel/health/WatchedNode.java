@@ -1,8 +1,8 @@
 package io.redpoll.sentinel.health;
 
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.StatusReply;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.Probes;
 import io.redpoll.sentinel.state.Directives;
 import io.redpoll.sentinel.state.Shard;

@@ -1,7 +1,7 @@
 package io.redpoll.sentinel.raft;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.redpoll.proto.file.DurableFile;
+import io.redpoll.platform.file.DurableFile;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
 import io.redpoll.proto.rpc.ControlSnapshot;

@@ -1,12 +1,12 @@
 package io.redpoll.sentinel.raft;
 
+import io.redpoll.platform.process.MeasuredHeap;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.peer.ParsedSize;
-import io.redpoll.proto.process.MeasuredHeap;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
 import io.redpoll.proto.rpc.SentinelEntry;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.sentinel.state.UnknownChangeException;

@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.raft;
 
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import java.time.Duration;
 
 /// A token bucket for new entries of the log. Every member keeps the reply to an entry for a minute, in the retry cache

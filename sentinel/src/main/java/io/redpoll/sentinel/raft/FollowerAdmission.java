@@ -3,10 +3,10 @@ package io.redpoll.sentinel.raft;
 import static io.redpoll.sentinel.raft.RaftMessages.require;
 
 import com.google.protobuf.Descriptors.Descriptor;
-import io.redpoll.proto.process.MeasuredHeap;
+import io.redpoll.platform.process.MeasuredHeap;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;

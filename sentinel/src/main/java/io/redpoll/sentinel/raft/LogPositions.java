@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.raft;
 
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package io.redpoll.sentinel.raft;
 
+import io.redpoll.platform.file.PrivateFiles;
 import io.redpoll.proto.error.ErrorText;
-import io.redpoll.proto.file.PrivateFiles;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.sentinel.state.ControlState;
 import java.io.IOException;

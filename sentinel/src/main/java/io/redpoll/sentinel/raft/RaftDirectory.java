@@ -1,7 +1,7 @@
 package io.redpoll.sentinel.raft;
 
-import io.redpoll.proto.file.DurableFile;
-import io.redpoll.proto.file.PrivateFiles;
+import io.redpoll.platform.file.DurableFile;
+import io.redpoll.platform.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

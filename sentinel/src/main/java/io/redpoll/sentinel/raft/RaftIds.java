@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.raft;
 
-import io.redpoll.proto.process.MeasuredHeap;
+import io.redpoll.platform.process.MeasuredHeap;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.util.HashSet;

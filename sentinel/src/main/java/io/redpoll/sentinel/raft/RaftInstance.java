@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.raft;
 
-import io.redpoll.proto.file.PrivateFiles;
+import io.redpoll.platform.file.PrivateFiles;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.peer.PeerServices;

@@ -2,6 +2,7 @@ package io.redpoll.sentinel.rebalance;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.cluster.SlotLoads;
 import io.redpoll.proto.cluster.SlotPlan;
 import io.redpoll.proto.cluster.SlotPlan.Step;
@@ -14,7 +15,6 @@ import io.redpoll.proto.rpc.RebalanceMode;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotLoadsReply;
 import io.redpoll.proto.rpc.SlotLoadsRequest;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;

@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.rebalance;
 
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotLoads;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;

@@ -1,7 +1,7 @@
 package io.redpoll.sentinel.resp;
 
 import io.netty.util.NetUtil;
-import io.redpoll.proto.net.HostLookups;
+import io.redpoll.platform.net.HostLookups;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.sentinel.config.LocalSettings;
 import io.redpoll.sentinel.raft.StateListener;

@@ -12,7 +12,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.config.ConfigException;
-import io.redpoll.proto.bytes.Glob;
+import io.redpoll.platform.bytes.Glob;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.sentinel.config.LocalSettings;

@@ -3,7 +3,7 @@ package io.redpoll.sentinel.resp;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.config.ConfigException;
-import io.redpoll.proto.bytes.LosslessUtf8;
+import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.config.LocalSettings;
 import io.redpoll.sentinel.config.MasterSetting;

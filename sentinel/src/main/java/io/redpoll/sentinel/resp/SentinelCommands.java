@@ -11,7 +11,7 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.proto.bytes.Glob;
+import io.redpoll.platform.bytes.Glob;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;

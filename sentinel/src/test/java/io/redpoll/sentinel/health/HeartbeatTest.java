@@ -3,7 +3,7 @@ package io.redpoll.sentinel.health;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.proto.time.MonotonicClock;
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.sentinel.channel.Probe;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;

@@ -3,7 +3,7 @@ package io.redpoll.sentinel.raft;
 import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.proto.process.MeasuredHeap;
+import io.redpoll.platform.process.MeasuredHeap;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Merge;
 import io.redpoll.proto.rpc.Settings;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.SentinelEntry;
-import io.redpoll.proto.time.MonotonicClock;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.StateLimits;
 import io.redpoll.testing.Await;

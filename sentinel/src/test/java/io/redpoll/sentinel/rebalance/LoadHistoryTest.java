@@ -2,7 +2,7 @@ package io.redpoll.sentinel.rebalance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.proto.bytes.HashSlot;
+import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.SlotLoadsReply;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
+import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.peer.ParsedSize;
-import io.redpoll.proto.process.HeapBudget;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.AdoptMap;
 import io.redpoll.proto.rpc.ClusterMap;

@@ -1,0 +1,91 @@
+package io.redpoll.platform.bytes;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.platform.process.MemoryCeiling;
+
+/// Direct buffers that grow while they are filled.
+///
+/// The [MemoryCeiling] sees only resident pages, and owners ask it only when their buffer grows. So under a memory
+/// limit, a large buffer grows in small steps, and all of it is resident from the start. If the process has no
+/// room for a step, the buffer moves to a file.
+public final class GrowingBuffers {
+    /// From this size on, the C library enlarges a buffer by moving its pages instead of its bytes
+    /// (`MALLOC_MMAP_THRESHOLD_` in `bin/launch`).
+    private static final int LARGE_BYTES = 1 << 20;
+
+    private static final boolean IS_LIMITED = MemoryCeiling.LIMIT_BYTES > 0;
+
+    /// The most capacity that a buffer gets beyond what is needed.
+    private static final long SPARE_BYTES_MAX =
+            IS_LIMITED ? Math.clamp(MemoryCeiling.LIMIT_BYTES / 256, LARGE_BYTES, 4 << 20) : Integer.MAX_VALUE;
+
+    private GrowingBuffers() {}
+
+    public static ByteBuf allocate(ByteBufAllocator allocator, int capacity) {
+        MemoryCeiling.poll();
+        return populate(allocator.directBuffer(capacity), 0);
+    }
+
+    /// Makes room for `bytes` more bytes after the writer index, and keeps those between the reader and the writer
+    /// index. A small buffer doubles, and a large one grows by up to half its size. Above its `maxCapacity`, it is
+    /// replaced.
+    ///
+    /// @return the buffer to use from now on; if it is another one, the given one was released
+    /// @throws BufferTooLongException before anything has changed
+    public static ByteBuf makeRoom(ByteBuf buffer, long bytes) {
+        long needed = buffer.writerIndex() + bytes;
+        if (needed <= buffer.capacity()) {
+            return buffer;
+        }
+        BufferTooLongException.check(needed);
+        return resize(buffer, (int) (buffer.capacity() + growthBytes(buffer, bytes)));
+    }
+
+    /// The capacity that [#makeRoom(ByteBuf, long)] would add.
+    public static long growthBytes(ByteBuf buffer, long bytes) {
+        long size = buffer.writerIndex();
+        long needed = size + bytes;
+        if (needed <= buffer.capacity()) {
+            return 0;
+        }
+        long preferred = Math.min(size + (size < LARGE_BYTES ? size : size / 2), BufferTooLongException.BYTES_MAX);
+        return Math.clamp(preferred, needed, needed + SPARE_BYTES_MAX) - buffer.capacity();
+    }
+
+    /// Like [#makeRoom(ByteBuf, long)], with an exact capacity of at least the writer index.
+    public static ByteBuf resize(ByteBuf buffer, int capacity) {
+        if (capacity <= buffer.maxCapacity()) {
+            MemoryCeiling.poll();
+            int before = buffer.capacity();
+            return populate(buffer.capacity(capacity), before);
+        }
+        return move(buffer, allocate(buffer.alloc(), capacity));
+    }
+
+    private static ByteBuf move(ByteBuf from, ByteBuf to) {
+        to.writeBytes(from);
+        from.release();
+        return to;
+    }
+
+    /// Makes the unused pages of a large buffer resident, from an index on, or replaces the buffer.
+    private static ByteBuf populate(ByteBuf buffer, int from) {
+        if (!IS_LIMITED || buffer.capacity() < LARGE_BYTES) {
+            return buffer;
+        }
+        long address = buffer.memoryAddress() + from;
+        long bytes = (long) buffer.capacity() - from;
+        if (ResidentPages.needsCheck(buffer.capacity())) {
+            if (buffer instanceof SwappedBuffer || ResidentPages.tryPopulate(address, bytes)) {
+                return buffer;
+            }
+            var file = SwappedBuffer.tryAllocate(buffer.capacity());
+            if (file != null) {
+                return move(buffer, file);
+            }
+        }
+        ResidentPages.populate(address, bytes);
+        return buffer;
+    }
+}

@@ -1,0 +1,81 @@
+package io.redpoll.platform.bytes;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.buffer.UnpooledUnsafeDirectByteBuf;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/// A buffer in a mapped file. It can double without moving. Its capacity still grows in steps, because owners check
+/// their limits at each one.
+public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
+    private static final AtomicLong USED_BYTES = new AtomicLong();
+
+    private static volatile Mapper mapper = (_, _) -> null;
+
+    /// Provides the files. Safe for any thread.
+    @FunctionalInterface
+    public interface Mapper {
+        /// Maps a new file until the arena is closed; null if the disk has no room.
+        @Nullable
+        MemorySegment map(long bytes, Arena arena);
+    }
+
+    private final Arena arena;
+    private int unusedBytes;
+
+    private SwappedBuffer(Arena arena, ByteBuffer file) {
+        super(UnpooledByteBufAllocator.DEFAULT, file, file.capacity());
+        this.arena = arena;
+        USED_BYTES.addAndGet(file.capacity());
+    }
+
+    /// Without this call, no buffer moves to a file.
+    public static void enable(Mapper next) {
+        mapper = next;
+    }
+
+    /// Returns an empty buffer; null if the disk has no room.
+    @SuppressWarnings("MustBeClosedChecker") // the buffer closes its arena
+    static @Nullable ByteBuf tryAllocate(int capacity) {
+        long bytes = Math.max(capacity, Math.min(2L * capacity, BufferTooLongException.BYTES_MAX));
+        var arena = Arena.ofShared();
+        var file = mapper.map(bytes, arena);
+        if (file == null) {
+            arena.close();
+            return null;
+        }
+        // Some I/O of the JDK refuses the buffers of a shared arena.
+        var unscoped = MemorySegment.ofAddress(file.address()).reinterpret(bytes);
+        return new SwappedBuffer(arena, unscoped.asByteBuffer()).clear().capacity(capacity);
+    }
+
+    /// The capacity of all such buffers, which Netty does not count. Safe for any thread.
+    public static long usedBytes() {
+        return USED_BYTES.get();
+    }
+
+    @Override
+    public int capacity() {
+        return maxCapacity() - unusedBytes;
+    }
+
+    @Override
+    public ByteBuf capacity(int next) {
+        checkNewCapacity(next);
+        trimIndicesToCapacity(next);
+        USED_BYTES.addAndGet((long) next - capacity());
+        unusedBytes = maxCapacity() - next;
+        return this;
+    }
+
+    @Override
+    protected void deallocate() {
+        super.deallocate();
+        USED_BYTES.addAndGet(-capacity());
+        arena.close();
+    }
+}

@@ -1,0 +1,233 @@
+package io.redpoll.platform.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.TooLongFrameException;
+import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// One connection of an [HttpListener]: reads a request, has it answered, and closes. Used by the event loop.
+final class HttpConnection extends SimpleChannelInboundHandler<Object> {
+    private static final Logger LOG = Logger.getLogger(HttpConnection.class.getName());
+
+    private static final int HEADER_BYTES_MAX = 16 << 10;
+
+    /// A header needs about 100 bytes of memory, however short it is.
+    private static final int HEADERS_MAX = 100;
+
+    /// Netty copies the value of a header for each line that continues it.
+    private static final int LINES_MAX = 2 * HEADERS_MAX;
+
+    /// In a chunk of its own, one byte of a body comes with two lines, and may end a third.
+    private static final int LINES_PER_BODY_BYTE = 3;
+
+    private final SocketChannel channel;
+    private final InetAddress peer;
+    private final HttpListener.Limits limits;
+    private final HttpListener.Handler handler;
+    private final Executor threads;
+    private final Consumer<HttpConnection> onEnd;
+
+    private @Nullable HttpExchange exchange;
+    private @Nullable Future<?> timeout;
+    private int headers;
+    private int bodyBytesMax;
+    private boolean isReading = true;
+    private boolean isAnswering;
+
+    /// @param onEnd called when the connection is closed and no thread works for it any more
+    HttpConnection(
+            SocketChannel channel,
+            HttpListener.Limits limits,
+            HttpListener.Handler handler,
+            Executor threads,
+            Consumer<HttpConnection> onEnd) {
+        this.channel = channel;
+        this.peer = channel.remoteAddress().getAddress();
+        this.limits = limits;
+        this.handler = handler;
+        this.threads = threads;
+        this.onEnd = onEnd;
+    }
+
+    void start() {
+        var counting = DefaultHttpHeadersFactory.headersFactory().withNameValidator(this::checkHeader);
+        var decoding = new HttpDecoderConfig()
+                .setMaxInitialLineLength(limits.requestLineBytesMax())
+                .setMaxHeaderSize(HEADER_BYTES_MAX)
+                .setHeadersFactory(counting)
+                .setTrailersFactory(counting);
+        channel.pipeline().addLast(new LineLimit(), new HttpRequestDecoder(decoding), new HttpResponseEncoder(), this);
+        startTimeout();
+        channel.closeFuture().addListener(_ -> endIfDone());
+    }
+
+    private void checkHeader(CharSequence name) {
+        if (++headers > HEADERS_MAX) {
+            throw new TooLongHttpHeaderException("more than " + HEADERS_MAX + " headers");
+        }
+        DefaultHttpHeadersFactory.headersFactory().getNameValidator().validateName(name);
+    }
+
+    /// Gives the decoder one line at a time, and refuses a request with too many.
+    private final class LineLimit extends SimpleChannelInboundHandler<ByteBuf> {
+        private long lines;
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf received) {
+            while (isReading && received.isReadable()) {
+                int length = received.bytesBefore((byte) '\n') + 1;
+                if (length > 0 && ++lines > LINES_MAX + (long) LINES_PER_BODY_BYTE * bodyBytesMax) {
+                    refuse(new TooLongHttpHeaderException("too many lines"));
+                } else {
+                    context.fireChannelRead(received.readRetainedSlice(length > 0 ? length : received.readableBytes()));
+                }
+            }
+        }
+    }
+
+    InetAddress peer() {
+        return peer;
+    }
+
+    /// Whether the connection waits for its peer to send the request or to receive the answer.
+    boolean isWaiting() {
+        return !isAnswering;
+    }
+
+    /// Closes the socket at once. Closing the channel would wait until TLS has sent its last message.
+    void abort() {
+        var first = channel.pipeline().firstContext();
+        if (first != null) {
+            first.close();
+        }
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, Object message) {
+        if (!isReading || !(message instanceof HttpObject part)) {
+            return;
+        }
+        if (part.decoderResult().isFailure()) {
+            refuse(part.decoderResult().cause());
+            return;
+        }
+        if (part instanceof HttpRequest request) {
+            begin(request);
+        }
+        var current = exchange;
+        if (current != null && part instanceof HttpContent content) {
+            boolean fits = current.addToBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
+            if (!fits || content instanceof LastHttpContent) {
+                stopReading();
+                stopTimeout();
+                isAnswering = true;
+                threads.execute(() -> answer(current));
+            }
+        }
+    }
+
+    private void begin(HttpRequest request) {
+        try {
+            var begun = new HttpExchange(channel, request, new URI(request.uri()), limits.timeout());
+            bodyBytesMax = handler.bodyBytesMax(begun);
+            exchange = begun;
+        } catch (URISyntaxException e) {
+            refuse(e);
+        }
+    }
+
+    private void refuse(Throwable reason) {
+        stopReading();
+        var status = switch (reason) {
+            case TooLongHttpLineException _ -> HttpResponseStatus.REQUEST_URI_TOO_LONG;
+            case TooLongFrameException _ -> HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE;
+            default -> HttpResponseStatus.BAD_REQUEST;
+        };
+        channel.writeAndFlush(HttpExchange.emptyResponse(status)).addListener(ChannelFutureListener.CLOSE);
+    }
+
+    /// From now on, received bytes are discarded without being parsed.
+    private void stopReading() {
+        isReading = false;
+        channel.pipeline().remove(HttpRequestDecoder.class);
+    }
+
+    /// Runs on a virtual thread.
+    private void answer(HttpExchange current) {
+        try {
+            handler.answer(current);
+        } catch (IOException | RuntimeException e) {
+            LOG.log(Level.FINE, "Cannot answer an HTTP request", e);
+        } finally {
+            try {
+                channel.eventLoop().execute(() -> answered(current));
+            } catch (RejectedExecutionException closed) {
+                // The listener has closed all connections.
+            }
+        }
+    }
+
+    private void answered(HttpExchange current) {
+        isAnswering = false;
+        startTimeout();
+        current.closeWhenSent();
+        endIfDone();
+    }
+
+    private void startTimeout() {
+        timeout = channel.eventLoop().schedule(this::abort, limits.timeout().toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    private void stopTimeout() {
+        if (timeout != null) {
+            timeout.cancel(false);
+        }
+    }
+
+    private void endIfDone() {
+        if (!isAnswering && !channel.isOpen()) {
+            stopTimeout();
+            onEnd.accept(this);
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (isReading && event instanceof ChannelInputShutdownEvent) {
+            abort();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        LOG.log(Level.FINE, "Closing an HTTP connection", cause);
+        abort();
+    }
+}

@@ -1,0 +1,161 @@
+package io.redpoll.platform.http;
+
+import io.netty.handler.ssl.SslContext;
+import io.redpoll.platform.process.MemoryCeiling;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// An HTTP port with a few pages of text, and health checks that are answered however busy the pages are.
+public final class HttpPort implements AutoCloseable {
+    private static final String TEXT = "text/plain; charset=utf-8";
+    private static final String BASIC = "Basic ";
+    private static final HttpListener.Limits LIMITS = new HttpListener.Limits(128, 4 << 10, Duration.ofSeconds(10));
+
+    /// How many requests may wait for a page. The other connections stay available for health checks.
+    private static final int PAGE_REQUESTS_MAX = 16;
+
+    private static final int UNREAD_BYTES_MAX = 4 << 20;
+
+    private final Map<String, Consumer<HttpExchange>> paths = new ConcurrentSkipListMap<>();
+    private final Semaphore pageRequests = new Semaphore(PAGE_REQUESTS_MAX);
+    private final Queue<HttpExchange> latestPages = new ArrayDeque<>();
+    private final HttpListener listener;
+
+    /// Starts to listen. Until a path is [added][#add], it returns 404.
+    ///
+    /// @param tls for HTTPS; null for HTTP
+    /// @throws java.net.BindException if the port is taken, or the address belongs to another machine
+    public HttpPort(InetSocketAddress address, @Nullable SslContext tls) throws IOException {
+        listener = new HttpListener(address, tls, LIMITS, this::route);
+    }
+
+    /// A text in UTF-8 and its MIME type. Nobody may change the bytes.
+    @SuppressWarnings("ArrayRecordComponent") // pages are never compared
+    public record Page(String type, byte[] body) {
+        public Page(String type, String text) {
+            this(type, text.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /// Creates a page for each request.
+    @FunctionalInterface
+    public interface Pages {
+        /// The current page.
+        ///
+        /// @param accept the client's `Accept` header; empty if there is none
+        /// @throws IOException if there is no page now; the client gets the message with status 503
+        Page page(String accept) throws IOException;
+    }
+
+    /// The login for a page.
+    ///
+    /// @param password empty if no login is needed
+    public record Login(String user, String password) {
+        public static final Login NONE = new Login("", "");
+
+        /// Leaves out the password.
+        @Override
+        public String toString() {
+            return "Login[user=" + user + "]";
+        }
+    }
+
+    /// Adds a page. One page is created at a time.
+    public void add(String path, Login login, Pages pages) {
+        paths.put(path, exchange -> {
+            if (!isLoggedIn(exchange, login)) {
+                exchange.setHeader("WWW-Authenticate", BASIC + "realm=\"metrics\"");
+                answer(exchange, 401, new Page(TEXT, "a user and a password are needed\n"));
+            } else if (MemoryCeiling.isFilledBySockets()) {
+                // The kernel keeps an unread page for minutes, even after the connection is closed.
+                answer(exchange, 503, new Page(TEXT, "the buffers of sockets fill the memory\n"));
+            } else if (pageRequests.tryAcquire()) {
+                try {
+                    sendPage(exchange, pages);
+                } finally {
+                    pageRequests.release();
+                }
+            } else {
+                answer(exchange, 503, new Page(TEXT, "too many requests at the same time\n"));
+            }
+        });
+    }
+
+    /// A page stays in the heap until its client has read it, so only the latest ones may wait for that.
+    private synchronized void sendPage(HttpExchange exchange, Pages pages) {
+        Page page;
+        try {
+            page = pages.page(Objects.requireNonNullElse(exchange.header("Accept"), ""));
+        } catch (IOException e) {
+            answer(exchange, 503, new Page(TEXT, e.getMessage() + "\n"));
+            return;
+        }
+        answer(exchange, 200, page);
+        latestPages.add(exchange);
+        int countMax = Math.clamp(UNREAD_BYTES_MAX / (page.body().length + 1), 2, PAGE_REQUESTS_MAX);
+        while (latestPages.size() > countMax) {
+            latestPages.remove().abortIfUnsent();
+        }
+    }
+
+    private static boolean isLoggedIn(HttpExchange exchange, Login login) {
+        if (login.password().isEmpty()) {
+            return true;
+        }
+        var given = exchange.header("Authorization");
+        if (given == null || !given.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+            return false;
+        }
+        var expected = (login.user() + ":" + login.password()).getBytes(StandardCharsets.UTF_8);
+        return MessageDigest.isEqual(
+                given.substring(BASIC.length()).getBytes(StandardCharsets.UTF_8),
+                Base64.getEncoder().encode(expected));
+    }
+
+    /// Adds a health check. It returns status 200 on success, otherwise 503 with one reason per line.
+    ///
+    /// @param good the response text on success
+    /// @param obstacles returns the reasons for a failure, as sentences; an empty list means success
+    public void addCheck(String path, String good, Supplier<List<String>> obstacles) {
+        paths.put(path, exchange -> {
+            var found = obstacles.get();
+            var text = found.isEmpty() ? good : String.join("\n", found);
+            answer(exchange, found.isEmpty() ? 200 : 503, new Page(TEXT, text + "\n"));
+        });
+    }
+
+    private void route(HttpExchange exchange) {
+        var handler = paths.get(exchange.path());
+        if (handler == null) {
+            answer(exchange, 404, new Page(TEXT, "there are " + String.join(", ", paths.keySet()) + "\n"));
+        } else if (!exchange.method().equals("GET") && !exchange.method().equals("HEAD")) {
+            answer(exchange, 405, new Page(TEXT, "only GET and HEAD\n"));
+        } else {
+            handler.accept(exchange);
+        }
+    }
+
+    private static void answer(HttpExchange exchange, int code, Page page) {
+        exchange.setHeader("Content-Type", page.type());
+        exchange.send(code, page.body());
+    }
+
+    @Override
+    public void close() {
+        listener.close();
+    }
+}

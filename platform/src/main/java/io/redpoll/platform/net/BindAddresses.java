@@ -1,0 +1,71 @@
+package io.redpoll.platform.net;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.util.Comparator;
+import java.util.List;
+
+/// Finds the addresses in the directive `bind` at which others can reach a process.
+///
+/// As in Redis, `*` means all addresses, and an address with a leading hyphen is optional: the machine may not have it.
+public final class BindAddresses {
+    private static final String OPTIONAL = "-";
+    private static final String ALL = "0.0.0.0";
+
+    private BindAddresses() {}
+
+    /// Returns the required addresses, with loopback addresses last, because other machines cannot reach them. If all
+    /// are optional, returns the first one that this machine has, or else loopback.
+    ///
+    /// @param bind the arguments of the directive; empty for all addresses
+    /// @return at least one host
+    public static List<String> hosts(List<String> bind) {
+        if (bind.isEmpty()) {
+            return List.of(ALL);
+        }
+        var required = bind.stream()
+                .filter(address -> !address.startsWith(OPTIONAL))
+                .map(BindAddresses::host)
+                .sorted(Comparator.comparing(BindAddresses::isLoopback))
+                .toList();
+        if (!required.isEmpty()) {
+            return required;
+        }
+        return List.of(bind.stream()
+                .map(address -> host(address.substring(OPTIONAL.length())))
+                .filter(BindAddresses::exists)
+                .findFirst()
+                .orElse("127.0.0.1"));
+    }
+
+    private static String host(String address) {
+        return address.equals("*") || address.equals("::*") ? ALL : address;
+    }
+
+    private static boolean isLoopback(String host) {
+        return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
+    }
+
+    private static boolean exists(String host) {
+        try {
+            var address = InetAddress.getByName(host);
+            return address.isAnyLocalAddress()
+                    || (address.isLoopbackAddress() && !host.contains(":"))
+                    || NetworkInterface.getByInetAddress(address) != null;
+        } catch (IOException unknown) {
+            return false;
+        }
+    }
+
+    /// Whether an error means that a port is in use. Java's sockets and Netty's native ones have the same message,
+    /// but no common class.
+    public static boolean isInUse(Throwable error) {
+        for (var cause = error; cause != null; cause = cause.getCause()) {
+            if (String.valueOf(cause.getMessage()).contains("already in use")) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,216 @@
+package io.redpoll.platform.net;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Looks up the host names of other servers, a few at a time. Safe for any thread.
+///
+/// A lookup blocks a platform thread, cannot be interrupted, and takes ten seconds or more if a DNS server is silent.
+/// So all callers share the lookup of a name, and further names wait in a queue for as long as a caller wants them.
+/// While all threads are busy, a name that was found before keeps its last address, so that silent names do not make
+/// other hosts look down. IP addresses need no lookup.
+public final class HostLookups {
+    private static final Executor THREADS = Executors.newCachedThreadPool(
+            Thread.ofPlatform().name("host lookup").daemon().factory());
+
+    /// For the names of known nodes and sentinels, and for those in the configuration.
+    public static final HostLookups MEMBERS = new HostLookups(32, InetAddress::getAllByName, THREADS);
+
+    /// For the names that a client can make up. They never delay those of [#MEMBERS].
+    public static final HostLookups STRANGERS = new HostLookups(8, InetAddress::getAllByName, THREADS);
+
+    /// How long a start may try one name after the other.
+    public static final long SEARCH_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+
+    /// For callers that have no timeout of their own.
+    private static final int WAIT_MS_MAX = 60_000;
+
+    /// For IPv4 and for IPv6. A name can have thousands of addresses, and each channel keeps its own list.
+    private static final int FAMILY_ADDRESSES_MAX = 8;
+
+    private static final int CACHED_NAMES_MAX = 256;
+
+    /// Short, so that a host that comes back with another address is found soon.
+    private static final int CACHE_SECONDS = 2;
+
+    /// More than the nodes of a sentinel with the default heap.
+    private static final int KNOWN_NAMES_MAX = 2048;
+
+    /// The system's resolver.
+    @FunctionalInterface
+    public interface Resolver {
+        InetAddress[] addressesOf(String name) throws UnknownHostException;
+    }
+
+    private final int runningMax;
+    private final Resolver resolver;
+    private final Executor threads;
+
+    /// Replaces the cache of the JDK, which has no limit.
+    private final Cache<String, List<InetAddress>> recent = CacheBuilder.newBuilder()
+            .maximumSize(CACHED_NAMES_MAX)
+            .expireAfterWrite(Duration.ofSeconds(CACHE_SECONDS))
+            .build();
+
+    /// The first address of each name whose last lookup has succeeded.
+    private final Cache<String, InetAddress> lastKnown =
+            CacheBuilder.newBuilder().maximumSize(KNOWN_NAMES_MAX).build();
+
+    /// The callers that wait for each name that is queued or being looked up.
+    @GuardedBy("this")
+    private final Map<String, List<CompletableFuture<List<InetAddress>>>> callers = new HashMap<>();
+
+    @GuardedBy("this")
+    private final SequencedSet<String> queue = new LinkedHashSet<>();
+
+    @GuardedBy("this")
+    private int runningCount;
+
+    public HostLookups(int runningMax, Resolver resolver, Executor threads) {
+        this.runningMax = runningMax;
+        this.resolver = resolver;
+        this.threads = threads;
+    }
+
+    /// Waits for the first address of a host.
+    public InetSocketAddress resolve(String host, int port, int timeoutMs) throws IOException {
+        return new InetSocketAddress(await(host, timeoutMs).getFirst(), port);
+    }
+
+    /// Waits for the addresses of a host; there is at least one.
+    public List<InetAddress> resolve(String host) throws IOException {
+        return await(host, WAIT_MS_MAX);
+    }
+
+    private List<InetAddress> await(String host, int timeoutMs) throws IOException {
+        var result = lookUp(host);
+        try {
+            return result.get(timeoutMs, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException failed) {
+            throw failed.getCause() instanceof IOException unknown ? unknown : new IOException(failed.getCause());
+        } catch (TimeoutException slow) {
+            throw new UnknownHostException(host + ": no answer from DNS within " + timeoutMs + " ms");
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while looking up " + host);
+        } finally {
+            result.cancel(false);
+        }
+    }
+
+    /// Returns at once. A caller that no longer needs the addresses must cancel the result.
+    public CompletableFuture<List<InetAddress>> lookUp(String host) {
+        if (host.isEmpty()) { // the JDK would return the loopback address
+            return CompletableFuture.failedFuture(new UnknownHostException("the host is empty"));
+        }
+        try {
+            return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(host)));
+        } catch (IllegalArgumentException isName) {
+            var known = lastKnown.getIfPresent(host);
+            if (known != null && refreshLaterIfBusy(host)) {
+                return CompletableFuture.completedFuture(List.of(known));
+            }
+            var result = new CompletableFuture<List<InetAddress>>();
+            var _ = result.whenComplete((_, _) -> removeFinishedCallers(host));
+            if (addCaller(host, result)) {
+                threads.execute(this::runQueued);
+            }
+            return result;
+        }
+    }
+
+    /// Returns false if a thread is free.
+    private synchronized boolean refreshLaterIfBusy(String name) {
+        boolean isBusy = runningCount == runningMax;
+        if (isBusy && !callers.containsKey(name)) {
+            callers.put(name, new ArrayList<>());
+            queue.add(name);
+        }
+        return isBusy;
+    }
+
+    /// Returns true if another thread must be started.
+    private synchronized boolean addCaller(String name, CompletableFuture<List<InetAddress>> result) {
+        boolean isNew = !callers.containsKey(name);
+        callers.computeIfAbsent(name, _ -> new ArrayList<>()).add(result);
+        if (isNew) {
+            queue.add(name);
+        }
+        if (!isNew || runningCount == runningMax) {
+            return false;
+        }
+        runningCount++;
+        return true;
+    }
+
+    private synchronized void removeFinishedCallers(String name) {
+        var waiting = callers.get(name);
+        if (waiting != null && waiting.removeIf(CompletableFuture::isDone) && waiting.isEmpty() && queue.remove(name)) {
+            callers.remove(name);
+        }
+    }
+
+    private void runQueued() {
+        for (var name = nextName(); name != null; name = nextName()) {
+            try {
+                var addresses = addressesOf(name);
+                lastKnown.put(name, addresses.getFirst());
+                takeCallers(name).forEach(result -> result.complete(addresses));
+            } catch (UnknownHostException | RuntimeException failed) {
+                lastKnown.invalidate(name);
+                takeCallers(name).forEach(result -> result.completeExceptionally(failed));
+            }
+        }
+    }
+
+    private List<InetAddress> addressesOf(String name) throws UnknownHostException {
+        var addresses = recent.getIfPresent(name);
+        if (addresses == null) {
+            addresses = Stream.of(resolver.addressesOf(name))
+                    .collect(Collectors.groupingBy(InetAddress::getClass, LinkedHashMap::new, Collectors.toList()))
+                    .values()
+                    .stream()
+                    .flatMap(family -> family.stream().limit(FAMILY_ADDRESSES_MAX))
+                    .toList();
+            recent.put(name, addresses);
+        }
+        return addresses;
+    }
+
+    /// Returns null if the thread must end.
+    private synchronized @Nullable String nextName() {
+        if (queue.isEmpty()) {
+            runningCount--;
+            return null;
+        }
+        return queue.removeFirst();
+    }
+
+    private synchronized List<CompletableFuture<List<InetAddress>>> takeCallers(String name) {
+        var waiting = callers.remove(name);
+        return waiting == null ? List.of() : waiting;
+    }
+}

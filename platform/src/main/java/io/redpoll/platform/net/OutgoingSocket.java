@@ -1,0 +1,213 @@
+package io.redpoll.platform.net;
+
+import static io.redpoll.platform.net.PlainHandshakeCheck.HEADER_BYTES;
+import static io.redpoll.platform.net.PlainHandshakeCheck.LENGTH_OFFSET;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.JdkSslContext;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.nio.ByteBuffer;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+
+/// A blocking connection to a server, with the TLS limits of [HandshakeLimit#outgoing()] and [JdkSslHandler].
+///
+/// It closes with a reset. Otherwise the kernel would keep a socket with unsent bytes for minutes, and count it
+/// towards the memory limit.
+///
+/// One thread reads at a time.
+public final class OutgoingSocket extends Socket {
+    /// The heap is checked whenever the records grow by this much, because a check may collect garbage.
+    private static final int RECORD_STEP_BYTES = 2 << 10;
+
+    private final OutgoingCharge charge = new OutgoingCharge();
+    private volatile boolean isInHandshake;
+    private volatile boolean isEncrypted;
+
+    /// Whether the JDK has returned data from the last record that it has read.
+    private boolean recordHasData;
+
+    private long encryptedBytes;
+
+    /// The data of a connection, with or without TLS. The timeout of the socket applies to `in`.
+    public record Streams(InputStream in, OutputStream out, OutgoingSocket socket) implements Closeable {
+        /// Closes the socket without TLS's `close_notify`, which would block as long as the server does not read.
+        @Override
+        public void close() throws IOException {
+            socket.close();
+        }
+    }
+
+    @Override
+    public void connect(SocketAddress address, int timeoutMs) throws IOException {
+        setSoLinger(true, 0);
+        super.connect(address, timeoutMs);
+    }
+
+    /// Keeps the kernel from enlarging the receive buffer to megabytes, which count towards a container's memory
+    /// limit. Call it before connecting, if the server has only short replies to send.
+    public void limitReceiveBuffer() throws IOException {
+        setReceiveBufferSize(SocketBuffers.SMALL_BYTES);
+    }
+
+    /// Like [#limitReceiveBuffer()], for short requests.
+    public void limitSendBuffer() throws IOException {
+        setSendBufferSize(SocketBuffers.SMALL_BYTES);
+    }
+
+    /// The streams of the connected socket, without TLS.
+    public Streams plain() throws IOException {
+        return new Streams(getInputStream(), getOutputStream(), this);
+    }
+
+    /// Runs the handshake on the connected socket.
+    public Streams encrypt(JdkSslContext context, String host, int port) throws IOException {
+        isInHandshake = true;
+        isEncrypted = true;
+        try {
+            var encrypted = (SSLSocket) context.context().getSocketFactory().createSocket(this, host, port, true);
+            var configured = context.newEngine(ByteBufAllocator.DEFAULT); // Netty applies settings only to engines
+            encrypted.setEnabledProtocols(configured.getEnabledProtocols());
+            encrypted.setEnabledCipherSuites(configured.getEnabledCipherSuites());
+            encrypted.startHandshake();
+            PostHandshakeLimit.requireHeap();
+            encrypted.setEnabledProtocols(new String[0]); // refuses a renegotiation
+            return new Streams(new Decrypted(encrypted.getInputStream()), encrypted.getOutputStream(), this);
+        } finally {
+            isInHandshake = false;
+            charge.release();
+        }
+    }
+
+    /// The size of the TLS records that were read after the handshake, with their padding; 0 without TLS. For the
+    /// thread that reads.
+    public long encryptedBytes() {
+        return encryptedBytes;
+    }
+
+    /// Hides the port from the JDK's TLS: see [JdkSslHandler#NO_RESUMPTION_PORT].
+    @Override
+    public int getPort() {
+        return isEncrypted ? JdkSslHandler.NO_RESUMPTION_PORT : super.getPort();
+    }
+
+    @Override
+    public InputStream getInputStream() throws IOException {
+        return isInHandshake ? new Records(super.getInputStream()) : super.getInputStream();
+    }
+
+    private static int readByte(InputStream in) throws IOException {
+        var one = new byte[1];
+        return in.read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+    }
+
+    /// The bytes that the JDK reads, one record after the other.
+    ///
+    /// Reports no available bytes, because the JDK would skip them when it closes, as long as the server sends.
+    private final class Records extends InputStream {
+        private final InputStream plain;
+        private final PostHandshakeLimit limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
+        private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        private final PlainHandshakeCheck content = new PlainHandshakeCheck();
+        private int handshakeBytes;
+        private int recordBytes;
+        private int admittedRecordBytes = RECORD_STEP_BYTES;
+
+        Records(InputStream plain) {
+            this.plain = plain;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return readByte(this);
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            return isInHandshake ? readHandshake(bytes, offset, length) : readRecord(bytes, offset, length);
+        }
+
+        /// Charges bytes before the JDK parses them, because many threads may do that at once.
+        private int readHandshake(byte[] bytes, int offset, int length) throws IOException {
+            int count = plain.read(bytes, offset, length);
+            handshakeBytes += Math.max(count, 0);
+            HandshakeLimit.check(handshakeBytes, OutgoingCharge.BYTES_MAX, charge);
+            content.check(ByteBuffer.wrap(bytes, offset, Math.max(count, 0)));
+            return count;
+        }
+
+        /// Counts a record when the JDK asks for the next one. By then it has returned all data of the record.
+        private int readRecord(byte[] bytes, int offset, int length) throws IOException {
+            if (missingBytes() == 0) {
+                limit.addRecord(recordBytes, recordHasData);
+                recordBytes = 0;
+                recordHasData = false;
+            }
+            int count = plain.read(bytes, offset, Math.min(length, missingBytes()));
+            if (count > 0) {
+                if (recordBytes < HEADER_BYTES) {
+                    header.put(recordBytes, bytes, offset, count);
+                }
+                recordBytes += count;
+                encryptedBytes += count;
+                if (recordBytes == HEADER_BYTES) {
+                    admitRecord(HEADER_BYTES + missingBytes());
+                }
+            }
+            return count;
+        }
+
+        /// The JDK enlarges two buffers as soon as it has the header, and keeps them.
+        private void admitRecord(int bytes) throws SSLException {
+            if (bytes > JdkSslHandler.RECORD_BYTES_MAX) {
+                throw new SSLException("a TLS record has more than " + JdkSslHandler.RECORD_BYTES_MAX + " bytes");
+            }
+            if (bytes > admittedRecordBytes) {
+                admittedRecordBytes = bytes + RECORD_STEP_BYTES;
+                PostHandshakeLimit.requireHeap();
+            }
+        }
+
+        /// The rest of the header, or else of the record.
+        private int missingBytes() {
+            int bodyBytes = recordBytes < HEADER_BYTES ? 0 : header.getChar(LENGTH_OFFSET);
+            return HEADER_BYTES + bodyBytes - recordBytes;
+        }
+    }
+
+    /// The data that the JDK returns.
+    private final class Decrypted extends InputStream {
+        private final InputStream data;
+
+        Decrypted(InputStream data) {
+            this.data = data;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return readByte(this);
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            int count = data.read(bytes, offset, length);
+            recordHasData |= count > 0;
+            return count;
+        }
+
+        @Override
+        public int available() throws IOException {
+            return data.available();
+        }
+
+        @Override
+        public void close() throws IOException {
+            data.close();
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.redpoll.platform.net;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Logs refused connections. The first refusal for an address is logged at once; further refusals are counted, and the
+/// count is logged once a minute. Safe for use by any thread.
+public final class RefusalLog {
+    private static final Logger LOG = Logger.getLogger(RefusalLog.class.getName());
+
+    /// The most addresses that are counted separately; further ones are counted together.
+    private static final int ADDRESSES_MAX = 1_000;
+
+    private static final String OTHERS = "other addresses";
+
+    private final Executor inAMinute;
+
+    /// Number of refusals for each address since its last line in the log.
+    @GuardedBy("unreported")
+    private final Map<String, Long> unreported = new HashMap<>();
+
+    public RefusalLog() {
+        this(CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES));
+    }
+
+    /// @param inAMinute runs a task after a minute
+    RefusalLog(Executor inAMinute) {
+        this.inAMinute = inAMinute;
+    }
+
+    /// Counts a refused connection from an address.
+    public void refused(String address, String reason) {
+        String counted;
+        synchronized (unreported) {
+            counted = unreported.size() < ADDRESSES_MAX || unreported.containsKey(address) ? address : OTHERS;
+            if (unreported.computeIfPresent(counted, (known, count) -> count + 1) != null) {
+                return;
+            }
+            unreported.put(counted, 0L);
+        }
+        LOG.log(Level.WARNING, "Refused a connection from {0}: {1}", new Object[] {address, reason});
+        inAMinute.execute(() -> report(counted));
+    }
+
+    private void report(String address) {
+        long count;
+        synchronized (unreported) {
+            count = unreported.getOrDefault(address, 0L);
+            if (count == 0) {
+                unreported.remove(address);
+                return;
+            }
+            unreported.put(address, 0L);
+        }
+        LOG.log(Level.WARNING, "Refused {0} more connections from {1} within a minute", new Object[] {
+            Long.toString(count), address
+        });
+        inAMinute.execute(() -> report(address));
+    }
+}

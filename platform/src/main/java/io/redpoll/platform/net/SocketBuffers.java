@@ -1,0 +1,50 @@
+package io.redpoll.platform.net;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.unix.RawUnixChannelOption;
+import io.netty.channel.unix.Socket;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
+/// The buffers that the kernel keeps for a socket. With cgroup v2, they count towards a container's memory limit.
+/// Safe for any thread.
+public final class SocketBuffers {
+    /// A fixed size for a buffer that carries only short messages. The kernel may otherwise enlarge it to megabytes.
+    public static final int SMALL_BYTES = 16 << 10;
+
+    /// The numbers are Linux's SOL_SOCKET and SO_MEMINFO. The value is an array of 32-bit counters: see sock_diag(7).
+    private static final RawUnixChannelOption MEMORY = new RawUnixChannelOption("SO_MEMINFO", 1, 55, 6 * Integer.BYTES);
+
+    private static final int RECEIVED_OFFSET = 0;
+    private static final int IN_TRANSIT_OFFSET = 2 * Integer.BYTES;
+    private static final int UNSENT_OFFSET = 5 * Integer.BYTES;
+
+    private SocketBuffers() {}
+
+    /// Their size; 0 if it is not known. Needs a system call.
+    static long bytes(Channel channel) {
+        try {
+            var counters = channel.isOpen() ? channel.config().getOption(MEMORY) : null;
+            if (counters == null) {
+                return 0;
+            }
+            counters.clear().order(ByteOrder.nativeOrder());
+            return (long) counters.getInt(RECEIVED_OFFSET) + counters.getInt(UNSENT_OFFSET);
+        } catch (ChannelException closed) {
+            return 0;
+        }
+    }
+
+    /// The size of the buffers with bytes that the peer of a Unix socket has not read; 0 if it is not known.
+    public static int unreadByPeer(Socket unix) {
+        var counters = ByteBuffer.allocate(MEMORY.length()).order(ByteOrder.nativeOrder());
+        try {
+            unix.getRawOpt(MEMORY.level(), MEMORY.optname(), counters);
+            return counters.getInt(IN_TRANSIT_OFFSET);
+        } catch (IOException unsupported) {
+            return 0;
+        }
+    }
+}

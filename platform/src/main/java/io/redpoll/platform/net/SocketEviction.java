@@ -1,0 +1,162 @@
+package io.redpoll.platform.net;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.util.AttributeKey;
+import io.redpoll.platform.process.MemoryCeiling;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// Resets the open TCP sockets with the fullest buffers, while these [fill the
+/// container][MemoryCeiling#isFilledBySockets()]. It covers the ports for clients, and outgoing connections to
+/// peers. Safe for any thread.
+public final class SocketEviction {
+    private static final Logger LOG = Logger.getLogger(SocketEviction.class.getName());
+
+    private static final AttributeKey<Boolean> TRUSTED = AttributeKey.valueOf(SocketEviction.class, "trusted");
+    private static final AttributeKey<Boolean> EVICTED = AttributeKey.valueOf(SocketEviction.class, "evicted");
+
+    /// The buffers that all clients keep.
+    private static final long CLIENT_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 40;
+
+    /// The buffers that all trusted peers keep. A full resynchronization fills those of its socket all the time.
+    private static final long PEER_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 12;
+
+    /// Limits the replies that the kernel keeps for a peer that is not trusted.
+    private static final int UNTRUSTED_SEND_BUFFER_BYTES = 16 << 10;
+
+    private static final long PERIOD_MS_MIN = 10;
+    private static final long PERIOD_MS_MAX = 100;
+
+    /// How fast clients on the same machine can fill socket buffers.
+    private static final long FILLED_BYTES_PER_MS = 4 << 20;
+
+    /// Linux's default limit for a send buffer.
+    private static final long SOCKET_BYTES_MAX = 4 << 20;
+
+    private static final Set<EpollSocketChannel> SOCKETS = ConcurrentHashMap.newKeySet();
+    private static final AtomicBoolean IS_STARTED = new AtomicBoolean();
+
+    private record Holder(EpollSocketChannel socket, long bytes) {}
+
+    private SocketEviction() {}
+
+    /// Makes a TCP socket a candidate until it is closed. It needs no event loop yet. The first call starts a thread
+    /// that checks the buffers, because the kernel also fills them while the process is idle.
+    public static void watch(Channel socket) {
+        if (!MemoryCeiling.COUNTS_SOCKETS || !(socket instanceof EpollSocketChannel tcp)) {
+            return;
+        }
+        SOCKETS.add(tcp);
+        socket.closeFuture().addListener(_ -> SOCKETS.remove(tcp));
+        if (!IS_STARTED.getAndSet(true)) {
+            Thread.ofPlatform().name("socket-eviction").daemon().start(SocketEviction::run);
+        }
+    }
+
+    /// Like [#watch], for a connection that this process opens to a peer.
+    static void watchOutgoing(Channel socket) {
+        markPeer(socket, true);
+        watch(socket);
+    }
+
+    private static void run() {
+        try {
+            while (true) {
+                long roomBytes = MemoryCeiling.PROCESS.roomBytes();
+                boolean canFill = SOCKETS.size() * SOCKET_BYTES_MAX >= roomBytes;
+                long fillMs = canFill ? roomBytes / FILLED_BYTES_PER_MS : PERIOD_MS_MAX;
+                Thread.sleep(Math.clamp(fillMs, PERIOD_MS_MIN, PERIOD_MS_MAX));
+                check();
+            }
+        } catch (InterruptedException ending) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /// Notes that a socket has become the connection of a peer.
+    ///
+    /// @param isTrusted whether its user may replicate, fail over or control
+    public static void markPeer(Channel socket, boolean isTrusted) {
+        if (isTrusted) {
+            socket.attr(TRUSTED).set(true);
+        } else {
+            socket.config().setOption(ChannelOption.SO_SNDBUF, UNTRUSTED_SEND_BUFFER_BYTES);
+        }
+    }
+
+    /// Whether this class has reset the socket.
+    public static boolean isEvicted(Channel socket) {
+        return socket.hasAttr(EVICTED);
+    }
+
+    /// Resets sockets if necessary, also the caller's own. Cheap otherwise.
+    public static void check() {
+        if (MemoryCeiling.isFilledBySockets()) {
+            evict();
+        }
+    }
+
+    private static synchronized void evict() {
+        var clients = new ArrayList<Holder>();
+        var peers = new ArrayList<Holder>();
+        for (var socket : SOCKETS) {
+            long bytes = isEvicted(socket) ? 0 : SocketBuffers.bytes(socket);
+            if (bytes > 0) {
+                (socket.hasAttr(TRUSTED) ? peers : clients).add(new Holder(socket, bytes));
+            }
+        }
+        int count = evictFullest(clients, CLIENT_BYTES_MAX) + evictFullest(peers, PEER_BYTES_MAX);
+        if (count > 0) {
+            LOG.log(Level.WARNING, "Reset {0} connections: their socket buffers fill the container", "" + count);
+        }
+    }
+
+    /// Returns how many sockets it has reset.
+    private static int evictFullest(List<Holder> holders, long keptBytesMax) {
+        holders.sort(Comparator.comparingLong(Holder::bytes));
+        long totalBytes = 0;
+        int count = 0;
+        for (var holder : holders) {
+            totalBytes += holder.bytes();
+            if (totalBytes > keptBytesMax) {
+                reset(holder.socket());
+                count++;
+            }
+        }
+        return count;
+    }
+
+    private static void reset(EpollSocketChannel socket) {
+        socket.attr(EVICTED).set(true);
+        TcpSocketBudget.resetOnClose(socket);
+        disconnect(socket);
+        if (socket.isRegistered()) {
+            // Bypasses the handlers of TLS and HTTP/2, which would wait for their last messages to be sent.
+            var first = socket.pipeline().firstContext();
+            (first == null ? socket : first).close();
+        }
+    }
+
+    /// Frees the buffers at once, even if the socket's event loop is busy. That loop sees a reset by the other side.
+    private static void disconnect(EpollSocketChannel socket) {
+        var duplicate = SocketDuplicate.of(socket);
+        if (duplicate != null) {
+            try {
+                duplicate.disconnect();
+            } catch (IOException failed) {
+                // The buffers stay until the event loop closes the socket.
+            } finally {
+                SocketDuplicate.close(duplicate);
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package io.redpoll.platform.net;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.process.TcpSocketCounts;
+import io.redpoll.platform.time.MonotonicClock;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/// Limits the kernel's memory for accepted TCP sockets, which counts towards a container's memory limit. Does nothing
+/// without such a limit. Safe for any thread.
+///
+/// An open socket is charged to the [MemoryCeiling]. A closed one stays in the kernel as an orphan, with its unsent
+/// bytes, until the other side has acknowledged them. A client can delay that for minutes. So while sockets take too
+/// much memory, all of them close with a reset. They are marked in advance, because Netty closes some by itself.
+/// [SocketEviction] limits the buffers of open sockets.
+public final class TcpSocketBudget {
+    public static final TcpSocketBudget PROCESS = new TcpSocketBudget();
+
+    /// Without its buffers. On Linux 7.3, an orphan takes 2.5 KB, and an open socket about 1.5 KB more.
+    private static final int SOCKET_BYTES = 4 << 10;
+
+    /// They fit into the hundredth of the limit that the ceiling leaves free.
+    private static final long ORPHANS_MAX = MemoryCeiling.LIMIT_BYTES / 64 / SOCKET_BYTES;
+
+    private static final long BUFFER_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 8;
+
+    /// The orphans are counted once for this many sockets that are accepted or closed.
+    private static final int COUNT_INTERVAL = 32;
+
+    /// Each change takes a system call for every open socket.
+    private static final long RESETTING_NS_MIN = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int NO_LINGER = -1;
+
+    @GuardedBy("this")
+    private final TcpSocketCounts counts = new TcpSocketCounts();
+
+    @GuardedBy("this")
+    private final Set<Channel> open = new HashSet<>();
+
+    @GuardedBy("this")
+    private int callsUntilCount;
+
+    @GuardedBy("this")
+    private boolean isResetting;
+
+    @GuardedBy("this")
+    private long resettingUntilNs;
+
+    private TcpSocketBudget() {}
+
+    /// Charges a new socket until it is closed.
+    public void admit(Channel socket) {
+        if (MemoryCeiling.LIMIT_BYTES > 0) {
+            add(socket);
+            socket.closeFuture().addListener(_ -> remove(socket));
+        }
+    }
+
+    /// Closes a new socket that has no event loop yet.
+    public void refuse(Channel socket) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 && check()) {
+            resetOnClose(socket);
+        }
+        socket.unsafe().closeForcibly();
+    }
+
+    /// Makes the kernel drop the socket and its unsent bytes when it is closed.
+    static void resetOnClose(Channel socket) {
+        setLinger(socket, 0);
+    }
+
+    private synchronized void add(Channel socket) {
+        open.add(socket);
+        MemoryCeiling.addKernelBytes(SOCKET_BYTES);
+        if (check()) {
+            resetOnClose(socket);
+        }
+    }
+
+    private synchronized void remove(Channel socket) {
+        open.remove(socket);
+        MemoryCeiling.addKernelBytes(-SOCKET_BYTES);
+        check();
+    }
+
+    /// Marks or unmarks the open sockets if necessary, and returns whether they close with a reset.
+    private synchronized boolean check() {
+        long nowNs = MonotonicClock.SYSTEM.nowNs();
+        if (isResetting && nowNs - resettingUntilNs < 0) {
+            return true;
+        }
+        boolean mustReset =
+                MemoryCeiling.isFilledBySockets() || MemoryCeiling.socketBytes() > BUFFER_BYTES_MAX || hasManyOrphans();
+        resettingUntilNs = nowNs + RESETTING_NS_MIN;
+        if (mustReset != isResetting) {
+            isResetting = mustReset;
+            open.forEach(socket -> setLinger(socket, mustReset || SocketEviction.isEvicted(socket) ? 0 : NO_LINGER));
+        }
+        return mustReset;
+    }
+
+    /// Linux does not count orphans by process. Both counters are upper bounds for ours.
+    @GuardedBy("this")
+    private boolean hasManyOrphans() {
+        if (!isResetting && --callsUntilCount >= 0) {
+            return false;
+        }
+        callsUntilCount = COUNT_INTERVAL;
+        return Math.min(counts.orphans(), counts.inUse() - open.size()) > ORPHANS_MAX;
+    }
+
+    private static void setLinger(Channel socket, int seconds) {
+        try {
+            if (socket.isOpen()) {
+                socket.config().setOption(ChannelOption.SO_LINGER, seconds);
+            }
+        } catch (ChannelException closed) {
+            // Another thread has closed it meanwhile.
+        }
+    }
+}

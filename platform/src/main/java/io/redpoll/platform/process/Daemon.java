@@ -1,0 +1,85 @@
+package io.redpoll.platform.process;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Runs the server in the background, for `daemonize yes`.
+///
+/// The JVM cannot fork. So the first process starts the same command again, in a new session, and exits when that
+/// second process, the server, is ready or has failed. Until then, the server's standard output is a pipe to the first
+/// process, so that it can show why the start failed.
+public final class Daemon {
+    /// The environment variable that identifies the second process.
+    private static final String MARK = "REDPOLL_DAEMON";
+
+    private static final String SERVES = "\u0000serves";
+
+    private Daemon() {}
+
+    /// Whether this is the second process.
+    public static boolean isServer() {
+        return System.getenv(MARK) != null;
+    }
+
+    /// Starts the second process, and waits until it is ready or has ended.
+    ///
+    /// @param input the standard input of the server
+    /// @return the exit code for the first process
+    public static int start(byte[] input) throws IOException {
+        var builder = new ProcessBuilder(command()).redirectErrorStream(true);
+        builder.environment().put(MARK, "yes");
+        var server = builder.start();
+        try (var in = server.getOutputStream()) {
+            in.write(input);
+        }
+        var said = new ArrayList<String>();
+        try (var out = server.inputReader(StandardCharsets.UTF_8)) {
+            for (var line = out.readLine(); line != null; line = out.readLine()) {
+                if (line.equals(SERVES)) {
+                    return 0;
+                }
+                said.add(line);
+            }
+        }
+        said.forEach(System.err::println);
+        try {
+            return Math.max(1, server.waitFor());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return 1;
+        }
+    }
+
+    /// The command of this process. It starts a new session, so that Ctrl-C in the terminal does not stop the server.
+    private static List<String> command() throws IOException {
+        var command = new ArrayList<String>();
+        var setsid = Path.of("/usr/bin/setsid");
+        if (Files.isExecutable(setsid)) {
+            command.add(setsid.toString());
+        }
+        var self = ProcessHandle.current().info();
+        command.add(self.command().orElseThrow(() -> new IOException("the path of the java command is not known")));
+        var line = Path.of("/proc/self/cmdline");
+        if (Files.isReadable(line)) {
+            var words = Files.readString(line).split("\0", -1);
+            command.addAll(List.of(words).subList(1, words.length - 1));
+        } else {
+            command.addAll(List.of(self.arguments()
+                    .orElseThrow(() -> new IOException("the arguments of this process are not known"))));
+        }
+        return command;
+    }
+
+    /// Tells the first process that the server is ready. The standard output is not read any more after that.
+    public static void serves() {
+        System.out.println(SERVES);
+        System.out.flush();
+        System.setOut(new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8));
+    }
+}

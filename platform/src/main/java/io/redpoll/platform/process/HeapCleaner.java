@@ -1,0 +1,79 @@
+package io.redpoll.platform.process;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/// Starts a full garbage collection when the heap has much more garbage than live objects.
+///
+/// The JVM does that only when the heap has reached its maximum size. Until then, objects that lived for a few seconds,
+/// such as those of a snapshot, keep their memory. A node with 15 MB of live objects would take 448 MB in the end.
+/// It collects sooner if the process has no room below its [MemoryCeiling] for that garbage.
+public final class HeapCleaner {
+    /// A full collection pauses the process, so there is at most one in this time, unless memory is short.
+    private static final long PERIOD_MS = 60_000;
+
+    // How often the heap is checked in a container, and while that has no room for all of it.
+    private static final long LIMITED_PERIOD_MS = 500;
+    private static final long SHORT_PERIOD_MS = 20;
+
+    /// How far the heap may grow beyond twice its live objects.
+    static final long SLACK_BYTES = 48L << 20;
+
+    /// Less garbage is not worth a collection, however short memory is.
+    static final long GARBAGE_BYTES_MIN = 16L << 20;
+
+    private final LongSupplier usedBytes;
+    private final Runnable collect;
+    private long liveBytes;
+
+    HeapCleaner(LongSupplier usedBytes, Runnable collect) {
+        this.usedBytes = usedBytes;
+        this.collect = collect;
+        liveBytes = usedBytes.getAsLong();
+    }
+
+    /// Watches the heap of this process on a thread of its own, until the process ends.
+    public static void start() {
+        var cleaner = new HeapCleaner(MeasuredHeap::usedBytes, System::gc);
+        Thread.ofPlatform().name("heap-cleaner").daemon().start(cleaner::run);
+    }
+
+    private void run() {
+        try {
+            while (true) {
+                long dueAtNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PERIOD_MS);
+                while (System.nanoTime() - dueAtNs < 0) {
+                    collectIfShortAndPause();
+                }
+                collectIfDue();
+            }
+        } catch (InterruptedException ending) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void collectIfShortAndPause() throws InterruptedException {
+        boolean isShort = MemoryCeiling.missingHeapBytes() > 0;
+        if (isShort) {
+            collectIfAbove(MeasuredHeap.usedBytesMax());
+        }
+        Thread.sleep(MemoryCeiling.LIMIT_BYTES == 0 ? PERIOD_MS : SHORT_PERIOD_MS);
+        if (!isShort) {
+            MemoryCeiling.PROCESS.awaitMissingHeap(LIMITED_PERIOD_MS);
+        }
+    }
+
+    void collectIfDue() {
+        collectIfAbove(2 * liveBytes + SLACK_BYTES);
+    }
+
+    void collectIfAbove(long bytes) {
+        long used = usedBytes.getAsLong();
+        if (used > Math.max(bytes, liveBytes + GARBAGE_BYTES_MIN)) {
+            collect.run();
+            liveBytes = usedBytes.getAsLong();
+        } else {
+            liveBytes = Math.min(liveBytes, used); // the JVM may have collected by itself
+        }
+    }
+}

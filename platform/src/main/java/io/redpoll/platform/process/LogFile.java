@@ -1,0 +1,70 @@
+package io.redpoll.platform.process;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A log file that is opened again if logrotate or an operator has moved it.
+///
+/// Each write first checks that the path still refers to the open file, and otherwise opens a new one. Redis gets the
+/// same effect by opening its log for each line. If no new file can be created, lines are still written to the old one.
+public final class LogFile extends OutputStream {
+    private final Path path;
+    private OutputStream file;
+    private @Nullable Object identity;
+
+    /// @throws IOException if the file can neither be opened nor created
+    public LogFile(Path path) throws IOException {
+        this.path = path;
+        this.file = open(path);
+        this.identity = identity(path);
+    }
+
+    private static OutputStream open(Path path) throws IOException {
+        return Files.newOutputStream(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+
+    /// Device and inode if the system has them; null if there is no file.
+    private static @Nullable Object identity(Path path) {
+        try {
+            return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+        } catch (IOException missing) {
+            return null;
+        }
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public synchronized void write(byte[] bytes, int offset, int length) throws IOException {
+        if (!Objects.equals(identity, identity(path))) {
+            reopen();
+        }
+        file.write(bytes, offset, length);
+    }
+
+    private void reopen() throws IOException {
+        OutputStream next;
+        try {
+            next = open(path);
+        } catch (IOException notNow) {
+            return;
+        }
+        file.close();
+        file = next;
+        identity = identity(path);
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,144 @@
+package io.redpoll.platform.process;
+
+import java.util.Arrays;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+
+/// Checks the real use of the heap before an owner of the [HeapBudget] grows. Safe for any thread.
+///
+/// The shares of the budget fit into the heap only if all charges are right. But a script can keep more alive than it
+/// is charged for, and only the garbage collector finds that. The owners then get less than their shares. So
+/// they do if the process has no room below its [MemoryCeiling] for the whole heap.
+public final class MeasuredHeap {
+    private static final Runtime RUNTIME = Runtime.getRuntime();
+    private static final long HEAP_BYTES = RUNTIME.maxMemory();
+
+    /// The rest of the heap is for the young generation and for the small objects of other threads.
+    private static final long USED_BYTES_MAX = HEAP_BYTES - Math.clamp(16L << 20, HEAP_BYTES / 16, HEAP_BYTES / 4);
+
+    /// Above this, even small charges are refused. Only memory that nobody is charged for fills the heap that far.
+    private static final long EXHAUSTED_BYTES = USED_BYTES_MAX + (HEAP_BYTES - USED_BYTES_MAX) / 3;
+
+    /// The margin above the ceiling can take this much of the heap.
+    private static final long MISSING_BYTES_MAX = 16 << 20;
+
+    /// Clients must be able to connect and delete keys, however little memory is left.
+    private static final long USED_BYTES_MIN = 32 << 20;
+
+    /// An owner is checked each time that it has grown by this much.
+    private static final int STEP_BYTES = 256 << 10;
+
+    /// If a garbage collection leaves less room for temporary memory, the next one would follow at once.
+    private static final long FREED_BYTES_MIN = 2 << 20;
+
+    /// After a refusal, owners cause no further garbage collection for this long.
+    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private static final PausingCheck STEPS = new PausingCheck();
+    private static final PausingCheck SAMPLES = new PausingCheck();
+    private static final PausingCheck POLLS = new PausingCheck();
+
+    private static volatile boolean isExhausted;
+
+    private MeasuredHeap() {}
+
+    /// Whether an owner may keep a charge that it has just made. Cheap unless the heap is nearly full.
+    ///
+    /// @param ownerBytes all that the owner has charged, including `newBytes`
+    public static boolean allowsGrowth(long ownerBytes, long newBytes) {
+        if (ownerBytes / STEP_BYTES > (ownerBytes - newBytes) / STEP_BYTES) {
+            return STEPS.usesAtMost(usedBytesMaxForClients() - newBytes);
+        }
+        // Charges that are released again never reach a step, but what they leave behind adds up. So they are sampled.
+        if (isExhausted || ThreadLocalRandom.current().nextInt(STEP_BYTES) < newBytes) {
+            isExhausted = !SAMPLES.usesAtMost(EXHAUSTED_BYTES);
+        }
+        return !isExhausted;
+    }
+
+    /// Whether memory that nobody is charged for has nearly filled the heap. After true, it returns false for a
+    /// while, so that the caller's reaction can take effect.
+    public static boolean pollExhaustion() {
+        return !POLLS.isPaused() && !POLLS.usesAtMost(EXHAUSTED_BYTES);
+    }
+
+    /// Whether the heap can take this many more bytes for a moment, although nobody is charged for them.
+    public static boolean allowsTemporary(long newBytes) {
+        long fittingBytes = HEAP_BYTES + MISSING_BYTES_MAX - MemoryCeiling.missingHeapBytes();
+        long bytesMax = Math.min(exhaustedBytesBeside(HeapGrant.totalBytes()), fittingBytes) - newBytes;
+        return usedBytes() <= bytesMax || SAMPLES.usesAtMost(bytesMax - FREED_BYTES_MIN);
+    }
+
+    /// Whether this many more bytes would nearly fill the heap. Only memory that nobody is charged for leads to that.
+    public static boolean isExhaustedBy(long newBytes) {
+        return !SAMPLES.usesAtMost(EXHAUSTED_BYTES - newBytes);
+    }
+
+    /// Repeats a refusal for a while, instead of causing another garbage collection.
+    private static final class PausingCheck {
+        private volatile long refusedAtNs = System.nanoTime() - PAUSE_NS;
+
+        boolean isPaused() {
+            return System.nanoTime() - refusedAtNs < PAUSE_NS;
+        }
+
+        boolean usesAtMost(long bytes) {
+            if (isPaused()) {
+                return usedBytes() <= bytes;
+            }
+            boolean fits = MeasuredHeap.usesAtMost(bytes);
+            if (!fits) {
+                refusedAtNs = System.nanoTime();
+            }
+            return fits;
+        }
+    }
+
+    /// Whether this many more bytes fit into the heap, and the process has room for it to grow that far.
+    public static boolean hasRoom(long newBytes) {
+        return usesAtMost(usedBytesMaxBeside(HeapGrant.totalBytes()) - newBytes);
+    }
+
+    /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
+    ///
+    /// @param newBytes already charged
+    public static boolean hasRoomForClient(long newBytes) {
+        var owners = Arrays.stream(HeapBudget.values());
+        long chargedBytes = owners.mapToLong(HeapBudget::usedBytes).sum();
+        return usesAtMost(Math.min(usedBytesMaxForClients(), chargedBytes + HEAP_BYTES / 2) - newBytes);
+    }
+
+    private static long usedBytesMaxForClients() {
+        return usedBytesMaxBeside(Math.min(HeapBudget.COMMANDS.usedBytes(), HeapBudget.COMMANDS.bytesMax()));
+    }
+
+    private static long usedBytesMaxBeside(long grantedBytes) {
+        return Math.min(usedBytesMax(), exhaustedBytesBeside(grantedBytes));
+    }
+
+    /// Leaves room for memory that running scripts were granted, and may allocate without another check. A table
+    /// of booleans takes only a fifth of its charge, until it gets numbers.
+    private static long exhaustedBytesBeside(long grantedBytes) {
+        return EXHAUSTED_BYTES - grantedBytes / 5 * 4;
+    }
+
+    /// The collector keeps two fifths of the heap free, and garbage makes them resident.
+    static long usedBytesMax() {
+        long missingBytes = MemoryCeiling.missingHeapBytes() - MISSING_BYTES_MAX;
+        return missingBytes <= 0
+                ? USED_BYTES_MAX
+                : Math.min(USED_BYTES_MAX, Math.max(USED_BYTES_MIN, (HEAP_BYTES - missingBytes) / 5 * 3));
+    }
+
+    private static boolean usesAtMost(long bytes) {
+        if (usedBytes() <= bytes) {
+            return true;
+        }
+        System.gc();
+        return usedBytes() <= bytes;
+    }
+
+    static long usedBytes() {
+        return RUNTIME.totalMemory() - RUNTIME.freeMemory();
+    }
+}

@@ -1,0 +1,161 @@
+package io.redpoll.platform.process;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollDomainDatagramChannel;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.unix.DomainSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Reports the state of this process to systemd: `Type=notify` and `WatchdogSec` in a unit (sd_notify(3)).
+///
+/// Messages are datagrams to the socket in the environment variable `NOTIFY_SOCKET`. If it is not set, nothing is sent.
+/// Safe for use by any thread.
+public final class ServiceManager {
+    private static final long REPORT_SECONDS = 5;
+
+    /// During startup and shutdown, each report extends systemd's timeout by this time.
+    private static final long EXTENSION_US = TimeUnit.SECONDS.toMicros(60);
+
+    private static final long SEND_SECONDS_MAX = 1;
+
+    private final Map<String, String> environment;
+    private final @Nullable DomainSocketAddress socket;
+    private final @Nullable EventLoopGroup thread;
+    private volatile boolean isReady;
+
+    private ServiceManager(Map<String, String> environment, @Nullable DomainSocketAddress socket) {
+        this.environment = environment;
+        this.socket = socket;
+        this.thread = socket == null
+                ? null
+                : new MultiThreadIoEventLoopGroup(
+                        1, Thread.ofPlatform().name("systemd").daemon().factory(), EpollIoHandler.newFactory());
+    }
+
+    /// Creates an instance for a value of the directive `supervised`. With `systemd` and `auto`, it sends messages if
+    /// systemd has started this process.
+    public static ServiceManager of(String supervised) {
+        return of(supervised, System.getenv());
+    }
+
+    /// Whether systemd has started this process, and `supervised` allows messages to it.
+    public static boolean isSystemd(String supervised) {
+        return isSystemd(supervised, System.getenv());
+    }
+
+    private static boolean isSystemd(String supervised, Map<String, String> environment) {
+        return (supervised.equals("systemd") || supervised.equals("auto"))
+                && !environment.getOrDefault("NOTIFY_SOCKET", "").isEmpty()
+                && Epoll.isAvailable();
+    }
+
+    static ServiceManager of(String supervised, Map<String, String> environment) {
+        if (!isSystemd(supervised, environment)) {
+            return new ServiceManager(environment, null);
+        }
+        var path = environment.getOrDefault("NOTIFY_SOCKET", "");
+        // `@` marks a socket name in the abstract namespace. It stands for a leading zero byte, which an environment
+        // variable cannot contain.
+        return new ServiceManager(
+                environment, new DomainSocketAddress(path.startsWith("@") ? "\0" + path.substring(1) : path));
+    }
+
+    /// Whether `supervised` names a service manager that did not start this process, or that is not supported.
+    public static boolean isMissing(String supervised) {
+        return !supervised.equals("no") && !supervised.equals("auto") && !isSystemd(supervised);
+    }
+
+    /// Whether messages are sent to systemd.
+    public boolean isThere() {
+        return socket != null;
+    }
+
+    /// Reports the progress of startup or shutdown, at once and then every 5 s, which extends systemd's timeout. Also
+    /// reports that the process is alive, as often as `WatchdogSec` in the unit requires.
+    ///
+    /// @param progress returns one line for `systemctl status` during startup or shutdown; empty at other times
+    /// @param isAlive whether the process is healthy; false makes systemd restart it
+    public void report(Supplier<String> progress, BooleanSupplier isAlive) {
+        var reporting = thread;
+        if (reporting == null) {
+            return;
+        }
+        reportProgress(progress.get());
+        reporting.scheduleAtFixedRate(
+                () -> reportProgress(progress.get()), REPORT_SECONDS, REPORT_SECONDS, TimeUnit.SECONDS);
+        long watchdogUs = watchdogUs();
+        if (watchdogUs > 0) {
+            reporting.scheduleAtFixedRate(
+                    () -> {
+                        if (isAlive.getAsBoolean()) {
+                            send("WATCHDOG=1");
+                        }
+                    },
+                    0,
+                    watchdogUs / 2,
+                    TimeUnit.MICROSECONDS);
+        }
+    }
+
+    private void reportProgress(String progress) {
+        if (!progress.isEmpty()) {
+            send("STATUS=" + progress + "\nEXTEND_TIMEOUT_USEC=" + EXTENSION_US);
+        }
+    }
+
+    /// 0 if there is no watchdog, or if it is meant for another process.
+    private long watchdogUs() {
+        var pid = environment.getOrDefault("WATCHDOG_PID", "");
+        boolean isForUs = pid.isEmpty()
+                || pid.equals(Long.toString(ProcessHandle.current().pid()));
+        return isForUs ? Long.parseLong(environment.getOrDefault("WATCHDOG_USEC", "0")) : 0;
+    }
+
+    /// Reports that the process is ready, so that systemd starts units that wait for it.
+    public void ready(String status) {
+        isReady = true;
+        send("READY=1\nSTATUS=" + status);
+    }
+
+    /// Reports the shutdown. Returns when systemd has the message, at the latest after a second.
+    public void stopping() {
+        if (isReady) {
+            send("STOPPING=1\nSTATUS=Ending");
+        }
+        var sending = thread;
+        if (sending != null) {
+            sending.submit(() -> {}).awaitUninterruptibly(SEND_SECONDS_MAX, TimeUnit.SECONDS);
+        }
+    }
+
+    /// Connects for each message, because systemd may have been restarted since the last one.
+    private void send(String message) {
+        if (thread == null) {
+            return;
+        }
+        new Bootstrap()
+                .group(thread)
+                .channel(EpollDomainDatagramChannel.class)
+                .handler(new ChannelInboundHandlerAdapter())
+                .connect(socket)
+                .addListener((ChannelFutureListener) connected -> {
+                    if (connected.isSuccess()) {
+                        connected
+                                .channel()
+                                .writeAndFlush(Unpooled.copiedBuffer(message, StandardCharsets.UTF_8))
+                                .addListener(ChannelFutureListener.CLOSE);
+                    }
+                });
+    }
+}

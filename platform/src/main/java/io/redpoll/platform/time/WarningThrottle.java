@@ -1,0 +1,42 @@
+package io.redpoll.platform.time;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.logging.Filter;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+
+/// Limits the warnings and errors of each logger, because clients can cause many of them at will. The last line
+/// before a gap says so. Safe for any thread.
+public final class WarningThrottle implements Filter {
+    static final int LINES_PER_MINUTE_MAX = 200;
+
+    private static final String GAP_NOTICE = " (too many such warnings: further ones are dropped for up to a minute)";
+
+    private record Throttles(LogThrottle lines, LogThrottle gapNotices) {}
+
+    private final MonotonicClock clock;
+    private final Map<String, Throttles> byLogger = new ConcurrentHashMap<>();
+
+    public WarningThrottle(MonotonicClock clock) {
+        this.clock = clock;
+    }
+
+    @Override
+    public boolean isLoggable(LogRecord entry) {
+        if (entry.getLevel().intValue() < Level.WARNING.intValue()) {
+            return true;
+        }
+        var throttles = byLogger.computeIfAbsent(
+                String.valueOf(entry.getLoggerName()),
+                _ -> new Throttles(new LogThrottle(clock, LINES_PER_MINUTE_MAX), new LogThrottle(clock)));
+        if (throttles.lines().tryAcquire()) {
+            return true;
+        }
+        if (!throttles.gapNotices().tryAcquire()) {
+            return false;
+        }
+        entry.setMessage(entry.getMessage() + GAP_NOTICE);
+        return true;
+    }
+}

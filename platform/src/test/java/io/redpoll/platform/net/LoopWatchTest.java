@@ -1,0 +1,75 @@
+package io.redpoll.platform.net;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class LoopWatchTest {
+    private final AtomicLong nowNs = new AtomicLong(-5);
+    private final LoopWatch watch = new LoopWatch(nowNs::get);
+
+    /// The tasks of a loop, which run when the test wants it.
+    private final Queue<Runnable> tasks = new ArrayDeque<>();
+
+    @Test
+    void aLoopThatDoesNotAnswerFor30SecondsIsStuck() {
+        watch.add(List.<Executor>of(tasks::add, Runnable::run));
+        assertTrue(watch.isTurning());
+        pass(30);
+        assertTrue(watch.isTurning());
+        pass(1);
+        assertFalse(watch.isTurning());
+        assertEquals(1, tasks.size(), "a loop that has not answered is not asked again");
+
+        tasks.remove().run();
+        assertTrue(watch.isTurning());
+    }
+
+    @Test
+    void nobodyIsBlamedForATimeInWhichNobodyAsked() {
+        watch.add(List.<Executor>of(tasks::add));
+        pass(3_600);
+        assertTrue(watch.isTurning());
+        tasks.remove().run();
+        pass(3_600);
+        assertTrue(watch.isTurning());
+    }
+
+    @Test
+    void theLongestStallIsKeptForAWhile() {
+        watch.add(List.<Executor>of(tasks::add));
+        watch.ask();
+        pass(2);
+        assertEquals(TimeUnit.SECONDS.toNanos(2), watch.longestStallNs(), "also one that still lasts");
+        pass(1);
+        tasks.remove().run();
+        assertEquals(TimeUnit.SECONDS.toNanos(3), watch.longestStallNs());
+        pass(30);
+        assertEquals(TimeUnit.SECONDS.toNanos(3), watch.longestStallNs());
+        pass(30);
+        assertEquals(0, watch.longestStallNs());
+    }
+
+    @Test
+    void aLoopThatEndsIsNotStuck() {
+        watch.add(List.<Executor>of(task -> {
+            throw new RejectedExecutionException();
+        }));
+        watch.ask();
+        pass(60);
+        assertTrue(watch.isTurning());
+    }
+
+    private void pass(long seconds) {
+        nowNs.addAndGet(TimeUnit.SECONDS.toNanos(seconds));
+    }
+}

@@ -1,0 +1,53 @@
+package io.redpoll.platform.net;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class OutgoingChargeTest {
+    @Test
+    void stalledHandshakesCrowdOutOnlyLargeOnes() {
+        var stalled = new OutgoingCharge();
+        var next = new OutgoingCharge();
+        int allBytes = (int) (OutgoingCharge.HEAP_BYTES_MAX / HandshakeLimit.JDK_HEAP_PER_BYTE);
+        try {
+            assertTrue(stalled.tryGrowTo(allBytes));
+            assertTrue(next.tryGrowTo(OutgoingCharge.UNCHARGED_BYTES_MAX));
+            assertFalse(next.tryGrowTo(OutgoingCharge.BYTES_MAX));
+
+            stalled.release();
+            assertTrue(next.tryGrowTo(OutgoingCharge.BYTES_MAX));
+        } finally {
+            stalled.release();
+            next.release();
+        }
+    }
+
+    @Test
+    void manySmallHandshakesNeedRoomInTheHeap() {
+        var hasHeap = new AtomicBoolean();
+        var stalled = Stream.generate(() -> new OutgoingCharge(hasHeap::get))
+                .limit(OutgoingCharge.COUNT_MIN)
+                .toList();
+        var next = new OutgoingCharge(hasHeap::get);
+        try {
+            stalled.forEach(charge -> assertTrue(charge.tryGrowTo(1)));
+            assertFalse(next.tryGrowTo(1));
+
+            hasHeap.set(true);
+            assertTrue(next.tryGrowTo(1));
+
+            hasHeap.set(false);
+            assertFalse(next.tryGrowTo(2));
+
+            stalled.getFirst().release();
+            assertTrue(next.tryGrowTo(2));
+        } finally {
+            stalled.forEach(OutgoingCharge::release);
+            next.release();
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package io.redpoll.platform.net;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+class PostHandshakeLimitTest {
+    private static final int KEY_UPDATE_BYTES = 43;
+    private static final int RECORD_BYTES_MIN = 23;
+
+    private final PostHandshakeLimit limit = new PostHandshakeLimit(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX);
+
+    @Test
+    void busyConnectionMayChangeItsKeysWithoutEnd() throws IOException {
+        for (int i = 0; i < 100_000; i++) {
+            limit.addRecord(RECORD_BYTES_MIN << 24, true);
+            limit.addRecord(KEY_UPDATE_BYTES, false);
+        }
+    }
+
+    @Test
+    void dataInBetweenDoesNotResetTheLimit() throws IOException {
+        limit.addRecord(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX, false);
+        limit.addRecord(16 << 10, true);
+
+        assertThrows(IOException.class, () -> limit.addRecord(KEY_UPDATE_BYTES, false));
+    }
+}

@@ -1,0 +1,46 @@
+package io.redpoll.platform.process;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import org.junit.jupiter.api.Test;
+
+class HeapCleanerTest {
+    private static final long MB = 1 << 20;
+
+    private long live = 15 * MB;
+    private long garbage;
+    private int collections;
+    private final HeapCleaner cleaner = new HeapCleaner(() -> live + garbage, () -> {
+        garbage = 0;
+        collections++;
+    });
+
+    @Test
+    void garbageDoesNotPileUp() {
+        for (int minute = 0; minute < 100; minute++) {
+            garbage += 5 * MB;
+            cleaner.collectIfDue();
+            assertTrue(garbage <= live + HeapCleaner.SLACK_BYTES, garbage + " bytes");
+        }
+        assertTrue(collections < 10, collections + " collections");
+    }
+
+    @Test
+    void manyLiveObjectsCauseOnlyOneCollection() {
+        live = 200 * MB;
+        for (int minute = 0; minute < 100; minute++) {
+            cleaner.collectIfDue();
+        }
+        assertEquals(1, collections);
+    }
+
+    @Test
+    void shortageCausesACollectionOnlyIfThereIsGarbage() {
+        garbage = 2 * HeapCleaner.GARBAGE_BYTES_MIN;
+        for (int i = 0; i < 10; i++) {
+            cleaner.collectIfAbove(live / 2);
+        }
+        assertEquals(1, collections);
+    }
+}

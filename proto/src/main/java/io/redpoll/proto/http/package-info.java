@@ -1,5 +1,0 @@
-/// An HTTP server with limits, and on top of it the port of nodes and sentinels for monitoring and health checks.
-@NullMarked
-package io.redpoll.proto.http;
-
-import org.jspecify.annotations.NullMarked;
