@@ -128,7 +128,7 @@
                 <configuration>
                     <!-- many tests wait for a disk or a process that they started -->
                     <forkCount>2</forkCount>
-                    <!-- the longest ones, of recovery, not at the end, where one process has nothing else to do -->
+                    <!-- the longest ones, of persistence, not at the end, where one process has nothing else to do -->
                     <runOrder>alphabetical</runOrder>
                 </configuration>
             </plugin>

@@ -6,7 +6,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.introspection.Scrape;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.CommandLog;
-import io.redpoll.node.recovery.Recovery;
+import io.redpoll.node.persistence.Recovery;
 import io.redpoll.node.replication.ShardMember;
 import io.redpoll.platform.net.LoopWatch;
 

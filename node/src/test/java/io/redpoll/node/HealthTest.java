@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.journal.Disk;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.platform.net.LoopWatch;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;

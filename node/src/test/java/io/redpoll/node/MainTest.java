@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.recovery.NodeProcess;
-import io.redpoll.node.recovery.NodeProgram;
+import io.redpoll.node.persistence.NodeProcess;
+import io.redpoll.node.persistence.NodeProgram;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;

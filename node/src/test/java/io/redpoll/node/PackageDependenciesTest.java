@@ -33,7 +33,7 @@ class PackageDependenciesTest {
             List.of("command"),
             List.of("family", "security", "pubsub", "cluster"),
             List.of("dispatch", "bus", "consensus"),
-            List.of("recovery", "scripting", "migration"),
+            List.of("persistence", "scripting", "migration"),
             List.of("introspection", "replication", "server"));
 
     private static final String ROOT = "io.redpoll.node";

@@ -15,7 +15,7 @@ import io.netty.channel.epoll.EpollDomainDatagramChannel;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.unix.DomainDatagramPacket;
 import io.netty.channel.unix.DomainSocketAddress;
-import io.redpoll.node.recovery.NodeProgram;
+import io.redpoll.node.persistence.NodeProgram;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;

@@ -36,7 +36,7 @@ class PackageDependenciesTest {
                                 "io.redpoll.node.family..",
                                 "io.redpoll.node.cluster..",
                                 "io.redpoll.node.dispatch..",
-                                "io.redpoll.node.recovery..",
+                                "io.redpoll.node.persistence..",
                                 "io.redpoll.node.scripting..",
                                 "io.redpoll.node.replication..")
                         .and(not(belongToAnyOf(Admission.class, ServingState.class, EmbeddedSentinel.class))))

@@ -14,7 +14,7 @@ import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.RdbVersion;
 import io.redpoll.node.family.DataFamilies;
-import io.redpoll.node.recovery.DumpCommands;
+import io.redpoll.node.persistence.DumpCommands;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;

@@ -18,7 +18,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.config.ProtectedCommandAccess;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.Expirer;
-import io.redpoll.node.recovery.Reload;
+import io.redpoll.node.persistence.Reload;
 import io.redpoll.node.store.Access;
 import io.redpoll.platform.bytes.Glob;
 import io.redpoll.platform.bytes.Slice;

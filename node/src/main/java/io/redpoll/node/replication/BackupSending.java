@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.RdbVersion;
-import io.redpoll.node.recovery.Saver;
+import io.redpoll.node.persistence.Saver;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.BackupReply;
 import io.redpoll.proto.rpc.BackupRequest;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.redpoll.node.consensus.Follower;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
-import io.redpoll.node.recovery.ReceivedCommands;
+import io.redpoll.node.persistence.ReceivedCommands;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.ReplicaFullException;
 import io.redpoll.platform.process.MemoryCeiling;

@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.ReplicaIntroduction;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.config.RdbVersion;
-import io.redpoll.node.recovery.Saver;
+import io.redpoll.node.persistence.Saver;
 import io.redpoll.platform.process.MemoryCeiling;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.recovery.Saver;
+import io.redpoll.node.persistence.Saver;
 import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.resp.RespWriter;

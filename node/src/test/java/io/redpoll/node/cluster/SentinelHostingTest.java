@@ -4,7 +4,7 @@ import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.redpoll.node.bus.FakeControl;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;

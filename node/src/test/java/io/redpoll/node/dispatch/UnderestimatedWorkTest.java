@@ -33,7 +33,7 @@ import io.redpoll.node.family.StreamReadCommands;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
-import io.redpoll.node.recovery.DumpCommands;
+import io.redpoll.node.persistence.DumpCommands;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;

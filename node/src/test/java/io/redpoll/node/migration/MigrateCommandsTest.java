@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.Node;
 import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
-import io.redpoll.node.recovery.AllKinds;
+import io.redpoll.node.persistence.AllKinds;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;

@@ -11,7 +11,7 @@ import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.Frame;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.proto.rpc.EpochStart;
 import io.redpoll.proto.rpc.LeaderMessage;
 import io.redpoll.proto.rpc.Welcome;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
-import io.redpoll.node.recovery.AllKinds;
+import io.redpoll.node.persistence.AllKinds;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;

@@ -10,7 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.proto.rpc.BackupGrpc;
 import io.redpoll.proto.rpc.BackupRequest;
 import io.redpoll.proto.rpc.FollowRequest;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.LeadRequest;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestServers;
-import io.redpoll.node.recovery.FunctionPayload;
+import io.redpoll.node.persistence.FunctionPayload;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;

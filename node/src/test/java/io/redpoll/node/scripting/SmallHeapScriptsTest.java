@@ -4,7 +4,7 @@ import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.config.AclConfig;
 import io.redpoll.node.config.NodeDirectives;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Rotates;

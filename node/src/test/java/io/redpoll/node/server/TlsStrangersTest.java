@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.netty.util.ResourceLeakDetector;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.testing.Need;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Ports;

@@ -13,7 +13,7 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.memory.SlabCache;
 import io.redpoll.node.memory.Swap;
-import io.redpoll.node.recovery.NodeProcess;
+import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.node.server.LogWatch;
 import io.redpoll.platform.bytes.GrowingBuffers;
 import io.redpoll.platform.bytes.Memory;

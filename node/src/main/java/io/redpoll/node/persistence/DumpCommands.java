@@ -1,0 +1,274 @@
+package io.redpoll.node.persistence;
+
+import static io.redpoll.node.command.Command.reads;
+import static io.redpoll.node.command.Command.writes;
+import static io.redpoll.node.command.CommandException.SYNTAX;
+import static io.redpoll.node.command.Flag.ASKING;
+import static io.redpoll.node.command.Flag.GROWS;
+
+import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Category;
+import io.redpoll.node.command.Command;
+import io.redpoll.node.command.CommandException;
+import io.redpoll.node.command.CommandMemory;
+import io.redpoll.node.command.Family;
+import io.redpoll.node.command.JournalKeywords;
+import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.config.RdbVersion;
+import io.redpoll.node.rdb.Crc64;
+import io.redpoll.node.rdb.KeyspaceRdbSink;
+import io.redpoll.node.rdb.RdbException;
+import io.redpoll.node.rdb.RdbFile;
+import io.redpoll.node.rdb.RdbReader;
+import io.redpoll.node.rdb.RdbType;
+import io.redpoll.node.rdb.RdbWriter;
+import io.redpoll.node.rdb.ValueSize;
+import io.redpoll.node.store.Strings;
+import io.redpoll.node.store.Type;
+import io.redpoll.platform.bytes.Memory;
+import io.redpoll.platform.bytes.Slice;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryReservation;
+import java.util.function.Supplier;
+
+/// DUMP and RESTORE: values in a format that other servers can read, too.
+///
+/// ```
+/// type's number and value, as in RDB files · 2 bytes version of the format · 8 bytes checksum of all before
+/// ```
+public final class DumpCommands implements Family {
+    private static final int BYTES_RESTORED_IN_A_STEP = 20;
+    private static final int CHECKSUM_BYTES = 8;
+    private static final String RESTORE =
+            " key ttl:integer serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency:integer]";
+
+    private final Supplier<RdbVersion> version;
+
+    /// @param version supplies the RDB version that DUMP writes
+    public DumpCommands(Supplier<RdbVersion> version) {
+        this.version = version;
+    }
+
+    final Command dump = reads("dump key")
+            .does("Returns the serialized value of a key, for RESTORE.")
+            .since("2.6.0", "O(N) where N is the size of the value")
+            .tips("nondeterministic_output")
+            .by(this::dump);
+
+    /// Replies with the serialized value, or nil if the key does not exist. Replies with an error if the RDB version
+    /// cannot represent the value, or if there is no memory for it.
+    void dump(Call call) {
+        var key = call.at(1);
+        try (var writer = new RdbWriter().writes(version.get(), call.clockMs());
+                var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
+            writer.checkGrowth(bytes -> reserve(room, bytes));
+            dump(call, key, writer, room);
+        }
+    }
+
+    private static void reserve(MemoryReservation room, long bytes) {
+        if (!room.tryRenew(bytes)) {
+            throw CommandException.NEEDS_TOO_MUCH;
+        }
+    }
+
+    private static void dump(Call call, Slice key, RdbWriter writer, MemoryReservation room) {
+        int version = writer.version().number();
+        if (call.keys().type(key) == Type.STRING) {
+            var value = call.strings().get(key);
+            if (value == null) {
+                call.reply().nil();
+                return;
+            }
+            call.expect(value.length() / BYTES_RESTORED_IN_A_STEP);
+            writer.type(RdbType.STRING);
+            writer.string(value);
+        } else {
+            var elements = call.keys().elements(key);
+            if (elements == null) {
+                call.reply().nil();
+                return;
+            }
+            call.expectValue(key, BYTES_RESTORED_IN_A_STEP);
+            if (elements.type() == Type.LIST) {
+                // Its chunks are written as they are. So a list that is too large need not fill the memory first.
+                reserve(room, call.keys().bytes(key, Long.MAX_VALUE));
+            }
+            if (elements.isTimed()) {
+                version = versionWithTimes(writer.version());
+            }
+            writer.elements(elements);
+        }
+        writer.littleEndian(version, 2);
+        writer.littleEndian(writer.checksum(), CHECKSUM_BYTES);
+        reserve(room, writer.size());
+        call.reply().bulk(writer.address(), writer.size());
+    }
+
+    /// Returns the RDB version for a hash with fields that expire. Fails if the version cannot store their expiry
+    /// times, because a key must not lose them when MIGRATE moves it.
+    private static int versionWithTimes(RdbVersion version) {
+        if (version.fieldTimes() == RdbVersion.FieldTimes.NONE) {
+            throw CommandException.error("The hash has fields that expire, which version " + version.number()
+                    + " of the format cannot express: see rdb-version");
+        }
+        return version == RdbVersion.AUTO ? RdbVersion.REDIS_7_4.number() : version.number();
+    }
+
+    final Command restore = writes("restore" + RESTORE, GROWS)
+            .does("Creates a key from a serialized value of DUMP.")
+            .since("2.6.0", "O(N) where N is the size of the value")
+            .access(KeyAccess.REPLACES)
+            .also(Category.DANGEROUS)
+            .by(this::restore);
+
+    /// Replies with OK. The time to live is in milliseconds, 0 for none; with ABSTTL, it is a Unix time. If the key has
+    /// a time to live, the command is journalled with ABSTTL.
+    void restore(Call call) {
+        boolean replace = false;
+        boolean isAbsolute = false;
+        long idleSeconds = -1;
+        int frequency = -1;
+        var options = call.optionsFrom(4);
+        while (options.next()) {
+            if (options.is("REPLACE")) {
+                replace = true;
+            } else if (options.is("ABSTTL")) {
+                isAbsolute = true;
+            } else if (options.is("IDLETIME") && options.has(1) && frequency < 0) {
+                idleSeconds = options.number();
+                if (idleSeconds < 0) {
+                    throw CommandException.INVALID_IDLETIME;
+                }
+            } else if (options.is("FREQ") && options.has(1) && idleSeconds < 0) {
+                long given = options.number();
+                if (given < 0 || given > 255) {
+                    throw CommandException.INVALID_FREQ;
+                }
+                frequency = (int) given;
+            } else {
+                throw SYNTAX;
+            }
+        }
+        call.expect(call.at(3).length() / BYTES_RESTORED_IN_A_STEP);
+        var key = call.at(1);
+        if (!replace && call.keys().exists(key)) {
+            throw CommandException.BUSY_KEY;
+        }
+        long ttl = call.longAt(2);
+        if (ttl < 0) {
+            throw CommandException.INVALID_TTL;
+        }
+        long expiresAt = ttl == 0 || isAbsolute ? ttl : ttl + call.clockMs();
+        requireWhole(call, call.at(3));
+        restore(call, key, call.at(3), expiresAt, ttl != 0 && !isAbsolute);
+        if (idleSeconds >= 0) {
+            call.keys().idle(key, idleSeconds);
+        }
+        if (frequency >= 0) {
+            call.keys().frequency(key, frequency);
+        }
+        call.reply().ok();
+    }
+
+    /// Checks the version and the checksum, which are the last [RdbFile#PAYLOAD_FOOTER_BYTES].
+    ///
+    /// @return the number of bytes before them
+    static int verified(Slice payload) {
+        int content = payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES;
+        if (content < 0) {
+            throw CommandException.BAD_PAYLOAD_CHECKSUM;
+        }
+        int version = Memory.getShort(payload.address() + content) & 0xffff;
+        int summed = payload.length() - CHECKSUM_BYTES;
+        long checksum = Memory.getLong(payload.address() + summed);
+        // As in Redis: a checksum of 0 means that there is none (cluster.c, verifyDumpPayload).
+        boolean isWhole = checksum == 0 || checksum == Crc64.of(0, payload.address(), summed);
+        if (version > RdbType.VERSION_READ_MAX || !isWhole) {
+            throw CommandException.BAD_PAYLOAD_CHECKSUM;
+        }
+        return content;
+    }
+
+    /// Checks that the payload is exactly one value, and not an empty collection.
+    private static void requireWhole(Call call, Slice payload) {
+        try (var reader = new RdbReader(payload.address(), verified(payload))) {
+            long bytes = reader.expandedBytes();
+            call.expect(bytes / BYTES_RESTORED_IN_A_STEP);
+            call.session().requireRoom(bytes);
+            call.requireMemory(bytes);
+            var size = new ValueSize(call.streams().limits());
+            if (!reader.value(size) || !reader.isAtEnd()) {
+                throw CommandException.BAD_PAYLOAD;
+            }
+            reserveValue(call, size, payload);
+        } catch (RdbException e) {
+            throw CommandException.BAD_PAYLOAD;
+        }
+    }
+
+    private static void reserveValue(Call call, ValueSize size, Slice payload) {
+        call.memory().requireShortRecord(size.elementBytesMax());
+        call.expectBytes(size.bytes());
+        if (!call.mustRun() && !call.control().isBelowCeiling(size.bytes())) {
+            throw CommandException.OUT_OF_MEMORY;
+        }
+        call.memory().reserve(size.bytes() - payload.length()); // every write has room to store its arguments
+        // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
+        call.memory().reserveHeap((long) CommandMemory.ARGUMENT_BYTES * size.entryWordsMax());
+    }
+
+    private static void restore(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {
+        if (expiresAt != 0 && expiresAt <= call.nowMs()) {
+            if (call.keys().delete(key)) {
+                call.journalAs(2).bulk(JournalKeywords.DEL);
+                call.record().bulk(key);
+            }
+            return;
+        }
+        call.keys().makeRoom(key);
+        var value = KeyspaceRdbSink.forPayload(call.data());
+        value.begin(key, expiresAt == 0 ? Strings.NO_EXPIRY : expiresAt);
+        try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES)) {
+            reader.value(value);
+        } catch (RdbException e) {
+            call.keys().delete(key); // a part of the value may be too large to be copied to the journal
+            throw new IllegalStateException("neither the memory nor the disk has room for the value any more", e);
+        }
+        value.end();
+        if (isRelative) {
+            journal(call, expiresAt);
+        }
+    }
+
+    /// Journals the command unchanged, except that the time to live becomes an absolute time.
+    private static void journal(Call call, long expiresAt) {
+        var record = call.journalAs(call.count() + 1);
+        record.bulk(JournalKeywords.RESTORE);
+        for (int i = 1; i < call.count(); i++) {
+            if (i == 2) {
+                record.bulk(expiresAt);
+            } else {
+                record.bulk(call.at(i));
+            }
+        }
+        record.bulk(JournalKeywords.ABSTTL);
+    }
+
+    final Command restoreAsking = writes("restore-asking" + RESTORE, GROWS, ASKING)
+            .does("Like RESTORE, for a slot that is being imported.")
+            .since("3.0.0", "O(N) where N is the size of the value")
+            .access(KeyAccess.REPLACES)
+            .also(Category.DANGEROUS)
+            .by(this::restoreAsking);
+
+    /// Does nothing if the connection was closed while the command waited for a worker thread. After a failed MIGRATE,
+    /// the source relies on that: it may have deleted or changed the key since.
+    void restoreAsking(Call call) {
+        if (call.session().isOffloaded()
+                && !call.session().ofClient().connection().isOpen()) {
+            throw CommandException.error("The connection is closed");
+        }
+        restore(call);
+    }
+}

@@ -1,0 +1,57 @@
+package io.redpoll.node.persistence;
+
+import io.redpoll.node.command.CommandException;
+import io.redpoll.node.config.RdbVersion;
+import io.redpoll.node.rdb.RdbException;
+import io.redpoll.node.rdb.RdbOpcode;
+import io.redpoll.node.rdb.RdbReader;
+import io.redpoll.node.rdb.RdbString;
+import io.redpoll.node.rdb.RdbWriter;
+import io.redpoll.platform.bytes.Slice;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// The format of FUNCTION DUMP and FUNCTION RESTORE, which other servers can read, too.
+public final class FunctionPayload {
+    private static final int VERSION_BYTES = 2;
+    private static final int CHECKSUM_BYTES = 8;
+
+    private FunctionPayload() {}
+
+    /// Converts libraries to this format.
+    ///
+    /// @param texts the source texts of the libraries
+    public static byte[] write(List<byte[]> texts) {
+        try (var writer = new RdbWriter()) {
+            for (var text : texts) {
+                writer.byteOf(RdbOpcode.FUNCTION);
+                writer.plain(text);
+            }
+            writer.littleEndian(RdbVersion.AUTO.number(), VERSION_BYTES);
+            writer.littleEndian(writer.checksum(), CHECKSUM_BYTES);
+            return new Slice().point(writer.address(), writer.size()).toBytes(Integer.MAX_VALUE);
+        }
+    }
+
+    /// Passes the source text of each library to the visitor. A text is valid only until the next one is read, and may
+    /// be much longer than its compressed bytes.
+    ///
+    /// @param textBytesMax a longer text is refused before it is decompressed
+    /// @throws CommandException if the bytes are damaged, or of a newer format
+    public static void read(Slice payload, int textBytesMax, Consumer<Slice> visitor) {
+        try (var reader = new RdbReader(payload.address(), DumpCommands.verified(payload));
+                var text = new RdbString()) {
+            while (!reader.isAtEnd()) {
+                if (reader.oneByte() != RdbOpcode.FUNCTION) {
+                    throw CommandException.error("given type is not a function");
+                }
+                if (reader.expandedStringBytes() > textBytesMax) {
+                    throw CommandException.TEXT_TOO_LONG;
+                }
+                visitor.accept(reader.string(text));
+            }
+        } catch (RdbException e) {
+            throw CommandException.error("failed loading functions payload");
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.redpoll.node.persistence;
+
+import java.io.IOException;
+import java.util.logging.Level;
+
+/// Whether the data lacks writes that are in the journal. While it does, no file may claim that the data has all writes
+/// up to the end of the journal, and only a full resynchronization makes it equal to that of the master.
+///
+/// Thread-safe.
+public final class MissingWrites {
+    /// Each level includes those before it.
+    private enum Level {
+        NONE,
+        SOME,
+        /// The data was deleted, and could not be loaded again.
+        ALL,
+        /// A replay has failed, so only a restart would load the data.
+        ALL_UNTIL_RESTART
+    }
+
+    private volatile Level level = Level.NONE;
+    private volatile boolean hasSkippedInLoad;
+    private volatile long resumableFrom;
+
+    /// Called if a record of the journal could not be applied.
+    public void applyFailed() {
+        raiseTo(Level.SOME);
+    }
+
+    /// Called if a write of this node's own append-only file failed in a load, as after a downgrade. It counts as
+    /// missing only once this node follows a master, which has it.
+    void skippedInLoad() {
+        hasSkippedInLoad = true;
+    }
+
+    void dataDeleted() {
+        raiseTo(Level.ALL);
+    }
+
+    void replayFailed() {
+        raiseTo(Level.ALL_UNTIL_RESTART);
+    }
+
+    private synchronized void raiseTo(Level reached) {
+        if (level.compareTo(reached) < 0) {
+            level = reached;
+        }
+    }
+
+    /// Called before this node follows a master.
+    public void beforeFollowing() {
+        if (hasSkippedInLoad) {
+            raiseTo(Level.SOME);
+        }
+    }
+
+    /// Called before this node becomes the master.
+    ///
+    /// @throws IOException if it would replace its append-only file by an empty one
+    public void beforeLeading() throws IOException {
+        if (level == Level.ALL_UNTIL_RESTART) {
+            throw new IOException("this node could not replay its append-only file: restart it to load its data");
+        }
+    }
+
+    /// Accepts the loss: from now on, this node's data is the shard's data. Called when this node becomes the master
+    /// although it lacks a write, before it serves clients.
+    public void accept(long journalEnd) {
+        clear();
+        resumableFrom = journalEnd;
+    }
+
+    /// Called when all data is replaced.
+    public synchronized void clear() {
+        level = Level.NONE;
+        hasSkippedInLoad = false;
+        resumableFrom = 0;
+    }
+
+    public boolean any() {
+        return level != Level.NONE;
+    }
+
+    /// Whether a replica is empty because it has deleted its data, and could not load the append-only file again.
+    public boolean isDataLost() {
+        return level.compareTo(Level.ALL) >= 0;
+    }
+
+    public boolean hasSkippedInLoad() {
+        return hasSkippedInLoad;
+    }
+
+    /// The earliest journal position from which a replica may resume. A replica at an earlier position may have a write
+    /// that this node has dropped.
+    public long resumableFrom() {
+        return resumableFrom;
+    }
+}

@@ -1,0 +1,142 @@
+package io.redpoll.node.persistence;
+
+import static io.redpoll.node.command.Command.runs;
+import static io.redpoll.node.command.Flag.ADMIN;
+import static io.redpoll.node.command.Flag.FAST;
+import static io.redpoll.node.command.Flag.LOADING;
+import static io.redpoll.node.command.Flag.NOSCRIPT;
+import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
+import static io.redpoll.node.command.Flag.NO_MULTI;
+import static io.redpoll.node.command.Flag.STALE;
+
+import io.redpoll.node.command.BackgroundWork;
+import io.redpoll.node.command.Call;
+import io.redpoll.node.command.Category;
+import io.redpoll.node.command.Command;
+import io.redpoll.node.command.CommandException;
+import io.redpoll.node.command.Family;
+import io.redpoll.node.command.Group;
+import io.redpoll.node.command.Session;
+import io.redpoll.proto.resp.RespWriter;
+import java.util.concurrent.Executor;
+
+/// Commands that save data to files: SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE.
+public final class PersistenceCommands implements Family {
+    private final Rewriter rewriter;
+    private final Saver saver;
+    private final Executor background;
+
+    /// @param background runs commands that wait for the disk
+    public PersistenceCommands(Rewriter rewriter, Saver saver, Executor background) {
+        this.rewriter = rewriter;
+        this.saver = saver;
+        this.background = background;
+    }
+
+    @Override
+    public Group group() {
+        return Group.SERVER;
+    }
+
+    final Command bgrewriteaof = runs("bgrewriteaof", ADMIN, NO_ASYNC_LOADING, NOSCRIPT)
+            .does("Rewrites the append-only file in the background, to make it shorter.")
+            .since("1.0.0", "O(1)")
+            .by(this::bgrewriteaof);
+
+    /// Replies with a status message, or with an error if a rewrite is in progress. If `appendonly` is off, the
+    /// resulting files contain the data of that moment.
+    void bgrewriteaof(Call call) {
+        if (!rewriter.isRunning() && rewriter.mustPause()) {
+            throw CommandException.error(
+                    "Can't execute an AOF background rewriting: too many have failed, try again later");
+        }
+        if (!rewriter.request()) {
+            throw CommandException.REWRITE_IN_PROGRESS;
+        }
+        call.reply().simple("Background append only file rewriting started");
+    }
+
+    final Command save = runs("save", ADMIN, NO_ASYNC_LOADING, NOSCRIPT, NO_MULTI)
+            .does("Saves all data as an RDB file.")
+            .since("1.0.0", "O(N) where N is the number of keys")
+            .by(this::save);
+
+    /// Replies with OK when the file is on disk. Other clients are served meanwhile.
+    void save(Call call) {
+        if (saver.isRunning()) {
+            throw CommandException.SAVE_IN_PROGRESS;
+        }
+        var session = call.session();
+        var work = BackgroundWork.begin(0);
+        session.await(() -> {});
+        background.execute(() -> {
+            boolean saved;
+            try {
+                saved = saver.save();
+            } catch (RuntimeException | Error bug) {
+                work.end();
+                throw bug;
+            }
+            work.endWithReply(
+                    session.connection(),
+                    () -> session.replyAndWake(saved ? RespWriter::ok : reply -> reply.error("ERR")));
+        });
+    }
+
+    final Command bgsave = runs("bgsave [SCHEDULE|CANCEL]", ADMIN, NO_ASYNC_LOADING, NOSCRIPT)
+            .does("Saves all data as an RDB file, in the background.")
+            .since("1.0.0", "O(1)")
+            .by(this::bgsave);
+
+    /// Replies with a status message as soon as the snapshot is taken: later changes will not be in the file. If
+    /// another snapshot is in progress, replies with an error; with SCHEDULE, the save starts after that snapshot
+    /// instead. CANCEL cancels a save that is in progress or scheduled.
+    void bgsave(Call call) {
+        if (call.count() == 2 && call.at(1).is("CANCEL")) {
+            if (!saver.cancelSaving()) {
+                throw CommandException.error("Background saving is currently not in progress or scheduled");
+            }
+            call.reply().simple("Background saving cancelled");
+            return;
+        }
+        boolean mayWait = call.count() > 1;
+        if (call.count() > 2 || (mayWait && !call.at(1).is("SCHEDULE"))) {
+            throw CommandException.SYNTAX;
+        }
+        if (saver.isRunning()) {
+            throw CommandException.SAVE_IN_PROGRESS;
+        }
+        // As in Redis, a transaction only schedules the save (rdb.c, bgsaveCommand). Here, the reason is that a
+        // transaction holds locks.
+        boolean isTransaction = !call.mayWait();
+        if (!isTransaction && begin(call.session())) {
+            return;
+        }
+        if (!mayWait && !isTransaction) {
+            throw CommandException.SNAPSHOT_IN_PROGRESS;
+        }
+        saver.schedule();
+        call.reply().simple("Background saving scheduled");
+    }
+
+    private boolean begin(Session session) {
+        boolean begun = saver.begin(() -> session.connection()
+                .execute(() -> session.replyAndWake(reply -> reply.simple("Background saving started"))));
+        if (begun) {
+            session.await(() -> {}); // the event loop that runs this will also run the task with the reply, but later
+        }
+        return begun;
+    }
+
+    final Command lastsave = runs("lastsave", LOADING, STALE, FAST)
+            .does("Returns the time of the last successful save.")
+            .since("1.0.0", "O(1)")
+            .tips("nondeterministic_output")
+            .also(Category.ADMIN, Category.DANGEROUS)
+            .by(this::lastsave);
+
+    /// Replies with the Unix time in seconds of the last RDB save, or of the node's start if there was none.
+    void lastsave(Call call) {
+        call.reply().integer(saver.lastSavedMs() / 1000);
+    }
+}

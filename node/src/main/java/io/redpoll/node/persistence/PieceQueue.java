@@ -1,0 +1,202 @@
+package io.redpoll.node.persistence;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.platform.bytes.GrowingBuffers;
+import io.redpoll.platform.file.PrivateFiles;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryReservation;
+import io.redpoll.proto.error.ErrorText;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
+
+/// The pieces of a snapshot that wait to be written or sent, in order. Used by one thread at a time.
+///
+/// A value is encoded whole while its slot is locked, so its pieces cannot wait for a replica. Pieces that do not
+/// fit go to an unlinked temporary file. If that fails, methods throw [UncheckedIOException], and the snapshot is
+/// incomplete.
+final class PieceQueue implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(PieceQueue.class.getName());
+
+    /// This much always stays in memory, so that a snapshot of small values needs no file.
+    private static final int MEMORY_BYTES_MIN = 2 * SnapshotEncoder.FULL_BYTES;
+
+    /// The queue takes at most this fraction of the ceiling, and leaves as much free.
+    private static final int CEILING_PARTS = 16;
+
+    /// The limit of the file, as a multiple of the ceiling. Commands repeat their key, so they have no other bound.
+    private static final int FILE_CEILINGS_MAX = 16;
+
+    /// How long a large piece waits for memory that others have only reserved.
+    private static final int RESERVATION_WAIT_MS_MAX = 1_000;
+
+    /// Without a ceiling, the file may be as large as the machine's memory, and the queue may take its buffers.
+    private static final ProcessMemoryLimit MACHINE = ProcessMemoryLimit.ofMachine();
+
+    /// @param bytes null if the piece is in the file
+    private record Entry(@Nullable ByteBuf bytes, int length) {}
+
+    private final Path path;
+    private final MemoryCeiling ceiling;
+    private final MemoryReservation room;
+    private final Queue<Entry> entries = new ArrayDeque<>();
+    private @Nullable FileChannel file;
+    private long memoryBytes;
+    private long readPosition;
+    private long writePosition;
+
+    /// @param purpose for the name of the file: see [TemporaryFile]
+    PieceQueue(Path directory, String purpose, MemoryCeiling ceiling) {
+        this.path = TemporaryFile.in(directory, purpose, "rdb");
+        this.ceiling = ceiling;
+        this.room = new MemoryReservation(ceiling);
+    }
+
+    /// The length above which a string should be spread over several pieces. Four copies of a shorter one fit into the
+    /// margin of the ceiling.
+    long stringBytesMax() {
+        long bytes = ceiling.bytes();
+        return bytes == 0 ? Long.MAX_VALUE : Math.min(bytes / CEILING_PARTS / 4, (4 << 20) + bytes / 512);
+    }
+
+    /// Adds a piece. The queue owns it from now on, also if this fails.
+    void add(ByteBuf piece) {
+        room.close();
+        int length = piece.readableBytes();
+        if (fitsInMemory(memoryBytes + length)) {
+            entries.add(new Entry(piece, length));
+            memoryBytes += length;
+            return;
+        }
+        try {
+            write(piece);
+            entries.add(new Entry(null, length));
+        } catch (IOException e) {
+            throw failure(e);
+        } finally {
+            piece.release();
+        }
+    }
+
+    private boolean fitsInMemory(long bytes) {
+        long share = ceiling.bytes() == 0 ? MACHINE.bufferBytes() : ceiling.bytes() / CEILING_PARTS;
+        return share == 0 || bytes <= MEMORY_BYTES_MIN || (bytes <= share && share <= ceiling.availableBytes());
+    }
+
+    private void write(ByteBuf piece) throws IOException {
+        if (writePosition > (ceiling.bytes() == 0 ? MACHINE.bytes() : FILE_CEILINGS_MAX * ceiling.bytes())) {
+            throw new IOException("the file has reached %d bytes".formatted(writePosition));
+        }
+        long end = writePosition;
+        while (piece.isReadable()) {
+            end += piece.readBytes(file(), end, piece.readableBytes());
+        }
+        writePosition = end;
+    }
+
+    private FileChannel file() throws IOException {
+        if (file == null) {
+            file = PrivateFiles.open(
+                    path,
+                    StandardOpenOption.CREATE_NEW,
+                    StandardOpenOption.READ,
+                    StandardOpenOption.WRITE,
+                    StandardOpenOption.DELETE_ON_CLOSE);
+        }
+        return file;
+    }
+
+    boolean isEmpty() {
+        return entries.isEmpty();
+    }
+
+    /// The bytes of all pieces, in memory and in the file.
+    long size() {
+        return memoryBytes + writePosition - readPosition;
+    }
+
+    /// Removes the oldest piece, which the caller must release. The queue must not be empty.
+    ByteBuf remove() {
+        var entry = entries.remove();
+        var bytes = entry.bytes();
+        if (bytes == null) {
+            return read(entry.length());
+        }
+        memoryBytes -= entry.length();
+        return bytes;
+    }
+
+    private ByteBuf read(int length) {
+        reserve(length);
+        var piece = GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, length);
+        try (room) {
+            while (piece.isWritable()) {
+                if (piece.writeBytes(file(), readPosition + piece.writerIndex(), piece.writableBytes()) < 0) {
+                    throw new EOFException();
+                }
+            }
+        } catch (IOException e) {
+            piece.release();
+            throw failure(e);
+        }
+        readPosition += length;
+        if (readPosition == writePosition) {
+            readPosition = 0;
+            writePosition = 0;
+        }
+        return piece;
+    }
+
+    /// Reserves the memory for an unusually large piece until it is [added][#add(ByteBuf)]; fails if there is none.
+    void reserve(long pieceBytes) {
+        boolean isLarge = pieceBytes - MEMORY_BYTES_MIN > stringBytesMax();
+        for (int waitedMs = 0; isLarge && !room.tryRenew(pieceBytes); waitedMs++) {
+            if (waitedMs == RESERVATION_WAIT_MS_MAX || !ceiling.hasRoom(pieceBytes)) {
+                throw failure("no memory for a command of %d bytes".formatted(pieceBytes));
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    private UncheckedIOException failure(IOException cause) {
+        return failure("cannot buffer a large value in " + path + ": " + ErrorText.of(cause));
+    }
+
+    private static UncheckedIOException failure(String reason) {
+        LOG.log(Level.WARNING, "The snapshot fails: {0}", reason);
+        return new UncheckedIOException(reason, new IOException(reason));
+    }
+
+    /// Drops all pieces.
+    @Override
+    public void close() {
+        room.close();
+        for (var entry = entries.poll(); entry != null; entry = entries.poll()) {
+            var bytes = entry.bytes();
+            if (bytes != null) {
+                bytes.release();
+            }
+        }
+        memoryBytes = 0;
+        readPosition = writePosition;
+        try {
+            if (file != null) {
+                file.close();
+            }
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "Cannot close temporary file " + path, e);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package io.redpoll.node.persistence;
+
+import io.redpoll.node.journal.Journal;
+import io.redpoll.node.rdb.SavedPosition;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The journal positions in this node's RDB files: the one that was loaded, and the one to save. Safe for any thread.
+final class RdbPositions {
+    private final Journal journal;
+    private final Supplier<String> owner;
+
+    private volatile @Nullable SavedPosition loaded;
+
+    /// The generation of the journal after the start. It changes whenever the data is replaced.
+    private volatile long generation = -1;
+
+    /// @param owner returns this node's present [SavedPosition#owner()]
+    RdbPositions(Journal journal, Supplier<String> owner) {
+        this.journal = journal;
+        this.owner = owner;
+    }
+
+    /// @param found null if the file has no position
+    void noteLoaded(@Nullable SavedPosition found) {
+        loaded = found;
+    }
+
+    /// Called when the start has loaded all files, and has set the position of the journal.
+    void noteStarted() {
+        generation = journal.file().generation();
+    }
+
+    /// The position in the file that the start has loaded. It is null if there is none, if it is from another node or
+    /// shard, or if the data was replaced since.
+    @Nullable
+    SavedPosition own() {
+        var found = loaded;
+        return found != null
+                        && found.isOf(owner.get())
+                        && generation == journal.file().generation()
+                ? found
+                : null;
+    }
+
+    /// Continues the journal from the loaded position, so that neither this node nor its replicas need a full
+    /// resynchronization. Does nothing for a [lossy][SavedPosition#asLossy()] file.
+    void continueJournal() {
+        var found = loaded;
+        if (found != null && found.owner().equals(owner.get())) {
+            journal.resetTo(found.offset(), found.epochs());
+            journal.activate();
+        }
+    }
+
+    /// Whether the journal does not continue the loaded file, and nothing was written since. That file is then lossy,
+    /// or has become the base of a log.
+    boolean isUnchangedBase() {
+        return own() != null && journal.end() == 0 && journal.epochs().starts().isEmpty();
+    }
+
+    /// The position of the present data.
+    SavedPosition current() {
+        var base = own();
+        return base != null && isUnchangedBase()
+                ? base
+                : new SavedPosition(owner.get(), journal.end(), journal.epochs());
+    }
+}

@@ -1,0 +1,65 @@
+package io.redpoll.node.persistence;
+
+import io.redpoll.node.dispatch.Applier;
+import io.redpoll.node.journal.Disk;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+
+/// The commands of a snapshot in a temporary file, until all of them have arrived. Used by one thread.
+public final class ReceivedCommands implements AutoCloseable {
+    private static final Logger LOG = Logger.getLogger(ReceivedCommands.class.getName());
+    private static final int PART_BYTES = 4 << 20;
+
+    private final Disk disk;
+    private final Path path;
+    private final Disk.DiskFile file;
+
+    ReceivedCommands(Disk disk, Path path) throws IOException {
+        this.disk = disk;
+        this.path = path;
+        disk.delete(path);
+        this.file = disk.append(path);
+    }
+
+    /// Selects database 0 for the commands that follow.
+    public void begin() throws IOException {
+        file.writeAll("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
+    }
+
+    public void add(ByteBuffer bytes) throws IOException {
+        file.writeAll(bytes);
+    }
+
+    /// Applies all commands.
+    public void applyTo(Applier applier) throws IOException {
+        try (var arena = Arena.ofConfined()) {
+            var all = disk.map(path, arena);
+            long end = all.address() + all.byteSize();
+            applier.begin();
+            long room = PART_BYTES;
+            for (long at = all.address(); at < end; ) {
+                int part = (int) Math.min(room, end - at);
+                int done = applier.applyComplete(at, part);
+                if (done == 0 && (part == end - at || part == Integer.MAX_VALUE)) {
+                    throw new IOException("the snapshot ends in the middle of a command");
+                }
+                room = done == 0 ? Math.min(2 * room, Integer.MAX_VALUE) : PART_BYTES;
+                at += done;
+            }
+        }
+    }
+
+    /// Deletes the file.
+    @Override
+    public void close() {
+        try (file) {
+            disk.delete(path);
+        } catch (IOException e) {
+            LOG.log(Level.WARNING, "Cannot delete temporary file " + path, e);
+        }
+    }
+}

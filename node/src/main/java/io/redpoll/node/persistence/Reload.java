@@ -1,0 +1,160 @@
+package io.redpoll.node.persistence;
+
+import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.dispatch.Applier;
+import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.platform.file.PrivateFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/// Writes all data to disk and loads it again (DEBUG RELOAD, DEBUG LOADAOF), to test that the data is the same
+/// afterwards.
+///
+/// Every slot is locked from the first byte written to the last key loaded, so no client is served meanwhile. The
+/// caller must not hold a lock.
+public final class Reload {
+    private static final long TURN_MS_MAX = 60_000;
+    private static final int PIECE_BYTES = 1 << 20;
+
+    private final DispatchContext dispatch;
+    private final Recovery recovery;
+    private final Rewriter rewriter;
+    private final SnapshotStarter cuts;
+    private final Supplier<Path> directory;
+
+    /// @param directory the directory for the temporary file
+    public Reload(
+            DispatchContext dispatch,
+            Recovery recovery,
+            Rewriter rewriter,
+            SnapshotStarter cuts,
+            Supplier<Path> directory) {
+        this.dispatch = dispatch;
+        this.recovery = recovery;
+        this.rewriter = rewriter;
+        this.cuts = cuts;
+        this.directory = directory;
+    }
+
+    /// Reloads the data from a temporary file. The old data stays until the copy is complete, so a failure changes
+    /// nothing.
+    public void throughFile() throws IOException {
+        alone(this::reloadThroughFile);
+    }
+
+    /// Reloads the data from the append-only file; if [that is not possible][Recovery#reloadLocked()],
+    /// from a temporary one.
+    public void throughAppendOnlyFile() throws IOException {
+        alone(() -> {
+            if (!recovery.reloadLocked()) {
+                reloadThroughFile();
+            }
+        });
+    }
+
+    private void alone(SnapshotStarter.Work<IOException> work) throws IOException {
+        if (dispatch.state().is(ServingState.LOADING)) {
+            throw new IOException("the data is still being loaded");
+        }
+        rewriter.cancel();
+        try {
+            if (!cuts.awaitTurn(TURN_MS_MAX)) {
+                throw new IOException("another snapshot is being made");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException(e);
+        }
+        cuts.beginApplying();
+        dispatch.keyspace().locks().lockAll();
+        try {
+            cuts.exclusively(work); // a promotion appends to the journal without any slot lock
+        } finally {
+            dispatch.keyspace().locks().unlockAll();
+            cuts.endApplying();
+            cuts.endTurn();
+        }
+    }
+
+    private void reloadThroughFile() throws IOException {
+        var file = TemporaryFile.in(directory.get(), "reload-", "aof");
+        try {
+            read(file, write(file));
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    /// Writes all data as commands. Returns the length of each piece, which has complete commands only.
+    private List<Integer> write(Path file) throws IOException {
+        var pieces = new ArrayList<Integer>();
+        var text = recovery.newRespEncoder();
+        try (var out = PrivateFiles.open(
+                file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+            dispatch.keyspace().showLocked(text.ofWalk(), () -> {
+                if (text.size() >= PIECE_BYTES) {
+                    drain(text, out, pieces);
+                }
+            });
+            drain(text, out, pieces);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        } finally {
+            text.close();
+        }
+        return pieces;
+    }
+
+    private static void drain(RespSnapshotEncoder text, FileChannel out, List<Integer> pieces) {
+        for (var piece = text.take(); piece != null; piece = text.take()) {
+            try {
+                var bytes = piece.nioBuffer();
+                pieces.add(bytes.remaining());
+                while (bytes.hasRemaining()) {
+                    out.write(bytes);
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            } finally {
+                piece.release();
+            }
+        }
+    }
+
+    private void read(Path file, List<Integer> pieces) throws IOException {
+        var loaded = recovery.newKeyspace();
+        try {
+            loaded.loadLimit().runBesideClients(() -> {
+                apply(file, pieces, loaded);
+                return loaded;
+            });
+            dispatch.keyspace().swapWithLocked(loaded);
+        } finally {
+            loaded.close();
+        }
+    }
+
+    /// Maps the pieces, so that the kernel can drop the pages of a large command if memory is short.
+    private void apply(Path file, List<Integer> pieces, Keyspace loaded) throws IOException {
+        try (var in = FileChannel.open(file);
+                var applier = new Applier(dispatch, loaded)) {
+            long position = 0;
+            for (int length : pieces) {
+                try (var arena = Arena.ofConfined()) {
+                    var piece = in.map(FileChannel.MapMode.READ_ONLY, position, length, arena);
+                    applier.applyEach(piece.address(), length);
+                }
+                position += length;
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package io.redpoll.node.persistence;
+
+import io.netty.buffer.ByteBuf;
+import io.redpoll.node.store.Snapshot;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
+
+/// Writes a snapshot to a file, piece by piece. Used by one thread.
+///
+/// Records that are overwritten meanwhile are buffered until they are in the file; if they are too many, the
+/// snapshot is cancelled.
+final class SnapshotFileWriter {
+    static final int PIECE_BYTES = 256 << 10;
+
+    /// The pause after each piece, so that clients get the processor at once if there are few cores. It is about as
+    /// long as writing a piece takes. With it, the 99.9th percentile of write latency during a snapshot is 1.4
+    /// times the usual value instead of 2 times.
+    private static final long PAUSE_NS = 200_000;
+
+    @FunctionalInterface
+    interface Pieces {
+        /// Writes a whole piece, which the caller releases.
+        void write(ByteBuf piece) throws IOException;
+    }
+
+    private final Snapshot cut;
+    private final SnapshotEncoder content;
+    private final Pieces file;
+    private final boolean givesWay;
+    private final LongConsumer waiting;
+
+    /// @param givesWay whether to pause between pieces, so that clients have priority; otherwise the snapshot takes as
+    ///     little time as possible
+    /// @param waiting receives the number of bytes buffered in memory, so that writes can pause if the disk is too
+    ///     slow
+    SnapshotFileWriter(Snapshot cut, SnapshotEncoder content, Pieces file, boolean givesWay, LongConsumer waiting) {
+        this.cut = cut;
+        this.content = content;
+        this.file = file;
+        this.givesWay = givesWay;
+        this.waiting = waiting;
+        content.onGrowth(waiting);
+    }
+
+    /// Returns when the file is complete.
+    ///
+    /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
+    ///     used then
+    /// @throws IOException if the file cannot be written, or a [SnapshotOverrunException]
+    boolean run() throws IOException {
+        boolean whole;
+        try {
+            whole = cut.run(this::passSome);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        } finally {
+            content.onGrowth(bytes -> {});
+            waiting.accept(0);
+        }
+        if (content.isOverrun()) {
+            throw new SnapshotOverrunException();
+        }
+        if (whole) {
+            passAll();
+            content.end();
+            passAll();
+        }
+        return whole;
+    }
+
+    private void passSome() {
+        if (content.isOverrun()) {
+            cut.cancel();
+            return;
+        }
+        if (content.size() <= PIECE_BYTES) {
+            return;
+        }
+        try {
+            do {
+                pass();
+            } while (content.size() > PIECE_BYTES && !content.isOverrun());
+            waiting.accept(content.size());
+            if (givesWay) {
+                LockSupport.parkNanos(PAUSE_NS);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void passAll() throws IOException {
+        try {
+            while (content.size() > 0) {
+                pass();
+            }
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private void pass() throws IOException {
+        var piece = content.take();
+        if (piece != null) {
+            try {
+                file.write(piece);
+            } finally {
+                piece.release();
+            }
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package io.redpoll.node.persistence;
+
+import io.redpoll.node.journal.FileProgress;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.Snapshot;
+import io.redpoll.node.store.SnapshotSink;
+import java.io.IOException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/// Begins snapshots: one at a time, and only at a moment when the keyspace matches the journal.
+///
+/// On a leader, the slot locks ensure the second condition, because a change and its record are made under one lock.
+/// A follower appends what it received and then applies it; it does so between [#beginApplying()] and
+/// [#endApplying()], and no snapshot begins between the two. Safe for any thread.
+public final class SnapshotStarter {
+    private static final long LAST_TURN_MS = 10;
+
+    private final Keyspace keyspace;
+    private final FileProgress disk;
+    private final Semaphore turn = new Semaphore(1, true);
+    private final ReentrantLock applying = new ReentrantLock();
+    private volatile @Nullable Snapshot current;
+
+    /// Whether the final save before shutdown is waiting or running. No other snapshot may delay it.
+    private volatile boolean isLast;
+
+    /// @param disk receives the number of snapshot bytes that are waiting to be written
+    public SnapshotStarter(Keyspace keyspace, FileProgress disk) {
+        this.keyspace = keyspace;
+        this.disk = disk;
+    }
+
+    /// Writes a snapshot to the disk, and returns when the file is complete. Writes pause while the disk is too slow.
+    ///
+    /// @param givesWay see [SnapshotFileWriter]
+    /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
+    ///     used then
+    boolean write(Snapshot cut, SnapshotEncoder content, SnapshotFileWriter.Pieces file, boolean givesWay)
+            throws IOException {
+        return new SnapshotFileWriter(cut, content, file, givesWay, disk::snapshotPending).run();
+    }
+
+    /// Waits until no other snapshot is in progress, and then keeps others from beginning.
+    ///
+    /// @return false after a timeout
+    public boolean awaitTurn(long milliseconds) throws InterruptedException {
+        if (!turn.tryAcquire(milliseconds, TimeUnit.MILLISECONDS)) {
+            return false;
+        }
+        if (isLast) {
+            turn.release();
+            return false;
+        }
+        return true;
+    }
+
+    /// Whether a thread waits for the snapshot in progress to end.
+    public boolean isAwaited() {
+        return turn.hasQueuedThreads() || isLast;
+    }
+
+    /// Whether the final save before shutdown is waiting or running.
+    boolean isLast() {
+        return isLast;
+    }
+
+    /// Cancels any snapshot in progress, and returns when it has ended. From now on, only the caller can begin a
+    /// snapshot, until [#endLastTurn()]. Used for the final save before shutdown.
+    public void awaitLastTurn() throws InterruptedException {
+        isLast = true;
+        while (!turn.tryAcquire(LAST_TURN_MS, TimeUnit.MILLISECONDS)) {
+            var inProgress = current;
+            if (inProgress != null) {
+                inProgress.cancel();
+            }
+        }
+    }
+
+    /// Allows other snapshots again after the final save, in case the process does not end after all.
+    public void endLastTurn() {
+        isLast = false;
+        turn.release();
+    }
+
+    /// Called when the snapshot is complete, so that another one can begin.
+    public void endTurn() {
+        turn.release();
+    }
+
+    /// Begins a snapshot, after [#awaitTurn(long)].
+    public Snapshot cut(SnapshotSink sink, Runnable atTheCut) {
+        applying.lock();
+        try {
+            var begun = keyspace.cut(sink, () -> exclusively(atTheCut::run));
+            current = begun;
+            return begun;
+        } finally {
+            applying.unlock();
+        }
+    }
+
+    /// Runs a change of the journal that holds no slot lock, either before or after a snapshot notes its position.
+    /// Unlike [#beginApplying()], this does not wait while a snapshot waits for a slow command.
+    public synchronized <E extends Exception> void exclusively(Work<E> change) throws E {
+        change.run();
+    }
+
+    /// An operation that changes the journal, or relies on its position.
+    ///
+    /// @param <E> its failure
+    @FunctionalInterface
+    public interface Work<E extends Exception> {
+        void run() throws E;
+    }
+
+    public void beginApplying() {
+        applying.lock();
+    }
+
+    public void endApplying() {
+        applying.unlock();
+    }
+}

@@ -1,6 +1,0 @@
-/// Saving and loading data: the append-only file, which is read at start and rewritten in the background, and
-/// snapshots.
-@NullMarked
-package io.redpoll.node.recovery;
-
-import org.jspecify.annotations.NullMarked;
