@@ -31,7 +31,7 @@ class PackageDependenciesTest {
             List.of("store", "journal", "tls"),
             List.of("rdb"),
             List.of("command"),
-            List.of("family", "security", "pubsub", "cluster"),
+            List.of("family", "rebuild", "security", "pubsub", "cluster"),
             List.of("dispatch", "bus", "consensus"),
             List.of("persistence", "scripting", "migration"),
             List.of("introspection", "replication", "server"));

@@ -2,9 +2,9 @@ package io.redpoll.node.migration;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.redpoll.node.command.KeyCommandWriter;
-import io.redpoll.node.command.PartialCopy;
 import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.node.rebuild.KeyCommandWriter;
+import io.redpoll.node.rebuild.PartialCopy;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;

@@ -2,7 +2,7 @@ package io.redpoll.node.persistence;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.redpoll.node.command.KeyCommandWriter;
+import io.redpoll.node.rebuild.KeyCommandWriter;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.platform.bytes.Slice;

@@ -1,4 +1,4 @@
-package io.redpoll.node.command;
+package io.redpoll.node.rebuild;
 
 import io.redpoll.node.store.PendingEntries;
 import io.redpoll.node.store.StreamContent;

@@ -1,5 +1,8 @@
-package io.redpoll.node.command;
+package io.redpoll.node.rebuild;
 
+import io.redpoll.node.command.Arguments;
+import io.redpoll.node.command.Command;
+import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;

@@ -1,5 +1,6 @@
-package io.redpoll.node.command;
+package io.redpoll.node.rebuild;
 
+import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.Strings;
