@@ -87,10 +87,10 @@ class CheckCommandTest {
     }
 
     @Test
-    void checkFindsAReplicaThatLeads() {
+    void checkFindsAReplicaThatActsAsMaster() {
         cluster.create();
         cluster.node(2).status =
-                cluster.node(2).status.toBuilder().setRole(Role.LEADER).build();
+                cluster.node(2).status.toBuilder().setRole(Role.MASTER).build();
         assertEquals(1, cluster.run("", "check", cluster.at(0)));
         assertTrue(
                 cluster.screen.contains("shard-1: " + cluster.at(2) + " leads, but the map says replica"),
@@ -204,7 +204,7 @@ class CheckCommandTest {
         cluster.sentinel.advice =
                 AdviceReply.newBuilder().addFailoverProblems("Check auth-pass").build();
         cluster.node(2).status = cluster.node(2).status.toBuilder()
-                .setRole(Role.FOLLOWER)
+                .setRole(Role.REPLICA)
                 .setLinkUp(false)
                 .setLinkError("Check masterauth")
                 .setSentinelError("host:1: Check cluster-secret")

@@ -103,7 +103,7 @@ final class FakeCluster implements AutoCloseable {
                 if (isMaster) {
                     var range = shard.getSlots(0);
                     routes.add(route(range.getFirst(), range.getLast(), node));
-                    node.status = node.status.toBuilder().setRole(Role.LEADER).build();
+                    node.status = node.status.toBuilder().setRole(Role.MASTER).build();
                 } else if (shard.getReplicasList().contains(node.id())) {
                     node.status = node.status.toBuilder().setLinkUp(true).build();
                 }

@@ -80,7 +80,7 @@ class MembershipCommandsTest {
                     .addNodes(node)
                     .addShards(ShardEntry.newBuilder().setName("shard-3").setMaster(node.getId()))
                     .build();
-            added.status = added.status.toBuilder().setRole(Role.LEADER).build();
+            added.status = added.status.toBuilder().setRole(Role.MASTER).build();
             return ProposalReply.newBuilder().setAccepted(true).build();
         };
         assertEquals(0, cluster.run("", "add", cluster.at(2), "--to", cluster.at(0)), () -> cluster.screen);

@@ -84,7 +84,7 @@ final class ClusterParts implements AutoCloseable {
         slotReceiver = new SlotReceiver(dispatch, oldCopies, control::takeNow, member::isSafe);
         formerSlots = new ReturningSlotGuard(state, peers, dispatch.keyspace(), slotReceiver::deleteCopies);
         var ownShard = new ClusterMeetService.OwnShard(
-                member::shardId, member::isLeading, () -> dispatch.keyspace().size(0) > 0);
+                member::shardId, member::isMaster, () -> dispatch.keyspace().size(0) > 0);
         joining = new ClusterMeetService(state, control, sentinels, peers, formerSlots, ownShard);
         readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(

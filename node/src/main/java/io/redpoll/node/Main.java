@@ -97,7 +97,7 @@ public final class Main {
             RedisLogFormatter.change(lines(roleNow, next));
         });
         logStart(config);
-        char first = isFollower(config) ? RedisLogFormatter.REPLICA : RedisLogFormatter.MASTER;
+        char first = isReplica(config) ? RedisLogFormatter.REPLICA : RedisLogFormatter.MASTER;
         role.set(() -> first);
         if (ServiceManager.isMissing(settings.supervised())) {
             LOG.log(
@@ -154,7 +154,7 @@ public final class Main {
                         : "Configuration loaded");
     }
 
-    private static boolean isFollower(Config config) {
+    private static boolean isReplica(Config config) {
         return ReplicationConfig.of(config).master().isPresent()
                 || ClusterConfig.of(config).isEnabled();
     }

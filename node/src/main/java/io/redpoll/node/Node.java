@@ -215,7 +215,7 @@ public final class Node implements AutoCloseable {
         channels = new Channels(limits::subscriberBytesMax);
         var clusterConfig = ClusterConfig.of(config);
         state = new ServingState(clusterConfig.isEnabled(), identity.nodeId());
-        state.restrict(ServingState.LOADING | ServingState.FOLLOWER);
+        state.restrict(ServingState.LOADING | ServingState.REPLICA);
         state.preferredEndpoint(
                 config.follow(ClusterConfig::of, next -> state.preferredEndpoint(next.preferredEndpoint()))
                         .preferredEndpoint());
@@ -389,7 +389,7 @@ public final class Node implements AutoCloseable {
                 new DebugCommands(
                         () -> SecurityConfig.of(config).debugCommand(), dispatch, expirer, persistence.reload()),
                 new ConfigCommands(config, counters::reset),
-                new MigrateCommands(migrations, state::leadership),
+                new MigrateCommands(migrations, state::masterPeriod),
                 new SyncCommands(member),
                 new ResetCommands(member, control, cluster == null ? otherKeys -> null : cluster::deleteOldCopies),
                 new ReplicationCommands(
@@ -580,7 +580,7 @@ public final class Node implements AutoCloseable {
 
     /// M for a master, S for a replica, as in log lines.
     public char role() {
-        return member.isLeading() ? RedisLogFormatter.MASTER : RedisLogFormatter.REPLICA;
+        return member.isMaster() ? RedisLogFormatter.MASTER : RedisLogFormatter.REPLICA;
     }
 
     /// Frees memory that the event loops keep for reuse. For the defragmenter, which is created before the server.

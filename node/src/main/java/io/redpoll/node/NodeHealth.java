@@ -59,16 +59,17 @@ final class NodeHealth {
 
     /// Reasons not to send writes here; empty if there are none.
     ///
-    /// A master that hands its shard over is still the master: it delays writes until the new master leads.
+    /// A master that hands its shard over is still the master: it delays writes until the new master has taken
+    /// over.
     List<String> notMaster() {
         if (state.is(ServingState.LOADING)) {
             return List.of("the data is being loaded");
         }
-        return member.isLeading() ? List.of() : List.of("a replica");
+        return member.isMaster() ? List.of() : List.of("a replica");
     }
 
     /// Reasons not to send reads for replicas here; empty if there are none.
     List<String> notReplica() {
-        return member.isLeading() ? List.of("the master") : notReady();
+        return member.isMaster() ? List.of("the master") : notReady();
     }
 }

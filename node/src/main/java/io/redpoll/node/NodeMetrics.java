@@ -61,21 +61,21 @@ final class NodeMetrics implements MultiCollector {
 
     private void addShard(Scrape scrape) {
         var own = state.slots().shardOfNode(state.slots().self());
-        boolean isLeading = member.isLeading();
+        boolean isMaster = member.isMaster();
         var labels = new String[] {
             "shard", own == null ? "" : own.getName(), "shard_id", own == null ? member.shardId() : own.getId()
         };
-        scrape.add("redpoll_leads", "Whether this node is the master of its shard.", isLeading, labels);
+        scrape.add("redpoll_leads", "Whether this node is the master of its shard.", isMaster, labels);
         int expected = own == null ? member.replicasToWrite() : own.getReplicasCount();
         scrape.add(
                 "redpoll_replicas_expected",
                 "Replicas that this master should have: from the cluster map, or else min-replicas-to-write.",
-                isLeading ? expected : 0,
+                isMaster ? expected : 0,
                 labels);
         scrape.add(
                 "redpoll_replicas_in_sync",
                 "Replicas that have all data of this master and keep up.",
-                isLeading ? member.replicasInSync() : 0,
+                isMaster ? member.replicasInSync() : 0,
                 labels);
     }
 

@@ -24,7 +24,7 @@ class TimeLimitsTest {
             script.send("EVAL \"while true do end\" 1 k");
             awaitThreadIn("runScript");
             operator.send("REPLICAOF 127.0.0.1 " + Ports.take());
-            Await.until("it steps down", () -> sentinel.status().getRole() == Role.FOLLOWER);
+            Await.until("it steps down", () -> sentinel.status().getRole() == Role.REPLICA);
             var self = SentinelEntry.newBuilder().setHost("127.0.0.1").setPort(Ports.take());
             sentinel.watch().next(StatusRequest.newBuilder().setSentinel(self).build());
             awaitThreadIn("noteSentinels");

@@ -69,7 +69,7 @@ record KnownReplicas(Map<String, List<Address>> configured, ControlPlane plane, 
         } catch (StatusRuntimeException unanswered) {
             return;
         }
-        var masterId = answers.getFirst().getLeaderId();
+        var masterId = answers.getFirst().getMasterId();
         boolean areDistinct = replicas.stream().map(NodeEntry::getId).distinct().count() == replicas.size();
         if (!masterId.isEmpty() && areDistinct && answers.stream().allMatch(status -> hasLost(status, masterId))) {
             learn(shard, shard.master().toBuilder().setId(masterId).build(), replicas);
@@ -77,10 +77,10 @@ record KnownReplicas(Map<String, List<Address>> configured, ControlPlane plane, 
     }
 
     private static boolean hasLost(StatusReply status, String masterId) {
-        return status.getRole() != Role.LEADER
+        return status.getRole() != Role.MASTER
                 && !status.getClusterEnabled()
                 && !status.getLinkUp()
-                && status.getLeaderId().equals(masterId)
+                && status.getMasterId().equals(masterId)
                 && !status.getNodeId().equals(masterId);
     }
 

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     private final NodeEntry entry;
     private @Nullable PeerPort port;
-    private Role role = Role.FOLLOWER;
+    private Role role = Role.REPLICA;
     private long promised;
     private long incarnation;
     private long keys;
@@ -103,7 +103,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     /// Starts the node as after a restart: it neither follows nor leads until it gets a request.
     void start() {
         incarnation++;
-        role = Role.FOLLOWER;
+        role = Role.REPLICA;
         leaderId = "";
         missedLeader = true;
         port = new PeerPort(new Member(entry.getHost(), entry.getPort()), this::answer);
@@ -139,7 +139,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     /// Makes the node a standalone master, which leads according to its own configuration.
     synchronized void leadAlone(String replication) {
         isClusterEnabled = false;
-        role = Role.LEADER;
+        role = Role.MASTER;
         caughtUp = true;
         info = replication;
     }
@@ -147,7 +147,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     /// Like REPLICAOF NO ONE on a replica, followed by FLUSHALL.
     synchronized void promoteMyself() {
         promised++;
-        role = Role.LEADER;
+        role = Role.MASTER;
         leaderId = "";
         keys = 0;
         position = Position.newBuilder()
@@ -167,7 +167,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     /// Like a master after a restart from an old snapshot, which refuses its replicas until it is elected.
     synchronized void awaitElection(FakeNode... refused) {
         loadSnapshot(1);
-        role = Role.FOLLOWER;
+        role = Role.REPLICA;
         leaderId = id();
         linkDownMs = 10_000;
         refusedReplicas = Stream.of(refused).map(FakeNode::entry).toList();
@@ -180,7 +180,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
 
     /// Makes the node report that it leads in an epoch.
     synchronized void claim(long epoch) {
-        role = Role.LEADER;
+        role = Role.MASTER;
         leaderId = "";
         position = position.toBuilder().setEpoch(epoch).build();
     }
@@ -262,7 +262,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
     }
 
     synchronized boolean leads() {
-        return role == Role.LEADER;
+        return role == Role.MASTER;
     }
 
     synchronized long epoch() {
@@ -309,7 +309,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 .setRole(role)
                 .setPromisedEpoch(promised)
                 .setPosition(position)
-                .setLeaderId(leaderId)
+                .setMasterId(leaderId)
                 .setHost(entry.getHost())
                 .setPort(entry.getPort())
                 .setPeerPort(entry.getPeerPort())
@@ -319,7 +319,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 .setClusterEnabled(isClusterEnabled)
                 .setLinkUp(canLink && !leaderId.isEmpty() && !leaderId.equals(id()))
                 .addAllRefusedReplicas(refusedReplicas)
-                .setMissedLeader(missedLeader)
+                .setMissedMaster(missedLeader)
                 .setLinkDownMs(linkDownMs)
                 .setValidityFactor(10)
                 .setLeaseMs(terms.getDurationMs())
@@ -345,7 +345,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         if (granted) {
             promised = request.getEpoch();
             coordinator = request.getCoordinator();
-            role = Role.FOLLOWER;
+            role = Role.REPLICA;
         }
         if (losesNextPromise) {
             losesNextPromise = false;
@@ -362,7 +362,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                         .setShardId(shardId)
                         .setNodeId(entry.getId())
                         .setIncarnation(incarnation)
-                        .setLeaderSilenceMs(linkDownMs)
+                        .setMasterSilenceMs(linkDownMs)
                         .setKeys(keys)
                         .setReplicaPriority(priority)
                         .build());
@@ -375,7 +375,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 && request.getIncarnation() == incarnation
                 && request.getPosition().equals(position);
         if (leading) {
-            role = Role.LEADER;
+            role = Role.MASTER;
             terms = request.getLeaseTerms();
             appointments.add(terms);
             leaderId = "";
@@ -388,7 +388,10 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         }
         reply(
                 replies,
-                LeadReply.newBuilder().setLeading(leading).setPosition(position).build());
+                LeadReply.newBuilder()
+                        .setPromoted(leading)
+                        .setPosition(position)
+                        .build());
     }
 
     @Override
@@ -396,8 +399,8 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         boolean following = request.getEpoch() >= promised;
         if (following) {
             promised = request.getEpoch();
-            role = Role.FOLLOWER;
-            leaderId = request.getLeaderId();
+            role = Role.REPLICA;
+            leaderId = request.getMasterId();
             caughtUp = true;
             missedLeader = false;
         }
@@ -409,7 +412,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         reply(
                 replies,
                 PauseReply.newBuilder()
-                        .setPaused(role == Role.LEADER)
+                        .setPaused(role == Role.MASTER)
                         .setPosition(position)
                         .build());
     }
@@ -425,7 +428,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
                 replies,
                 AgreeReply.newBuilder()
                         .setStrictReplicas(strictReplicas)
-                        .setEpoch(role == Role.LEADER ? position.getEpoch() : 0)
+                        .setEpoch(role == Role.MASTER ? position.getEpoch() : 0)
                         .setVotersVersion(votersVersion)
                         .addAllHolders(holders)
                         .build());

@@ -258,7 +258,7 @@ class SilentMasterTest {
         sentinels.propose(ControlEntry.newBuilder()
                 .setJoin(sentinels.map().getSentinels(0).toBuilder().setInNode(true)));
         Await.until("no lease", () -> master.terms.getDurationMs() == 0);
-        awaitSeen(master, status -> status.getRole() == Role.LEADER && status.getLeaseMs() == 0);
+        awaitSeen(master, status -> status.getRole() == Role.MASTER && status.getLeaseMs() == 0);
 
         awaitSeen(replica, StatusReply::getCaughtUp);
         master.suspend();

@@ -97,7 +97,9 @@ class ClusterFailoverTest {
             var outcome = cluster.cli("failover", replica.address());
             assertEquals(0, outcome.code(), outcome.output());
             Await.until(
-                    "the replica leads", PATIENCE, () -> cluster.masterOf(FOO).equals(replica));
+                    "the replica is the master",
+                    PATIENCE,
+                    () -> cluster.masterOf(FOO).equals(replica));
             writer.awaitWrites(100);
             writer.stop();
             writer.assertNoErrors();

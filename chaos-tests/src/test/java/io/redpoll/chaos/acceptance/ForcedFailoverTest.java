@@ -19,7 +19,7 @@ class ForcedFailoverTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
-    void anOperatorMakesTheOnlyNodeLeadAndForgetsTheOther() throws Exception {
+    void operatorPromotesTheOnlyNodeAndForgetsTheOther() throws Exception {
         try (var cluster = new LocalProcesses("forced", 1, "--appendonly", "no")) {
             cluster.start();
             var master = cluster.masterOf(0);

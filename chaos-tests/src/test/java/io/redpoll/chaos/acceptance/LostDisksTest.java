@@ -84,7 +84,10 @@ class LostDisksTest {
             cluster.restart(sentinel);
         }
         cluster.kill(master);
-        Await.until("the replica leads", PATIENCE, () -> "OK".equals(Wire.ask(replica, "SET", "other{foo}", "kept")));
+        Await.until(
+                "the replica is the master",
+                PATIENCE,
+                () -> "OK".equals(Wire.ask(replica, "SET", "other{foo}", "kept")));
         cluster.restart(master);
         cluster.awaitHealth(PATIENCE);
         awaitKey(master, "foo");

@@ -83,7 +83,7 @@ class MachineReplacementTest {
         var killed = named(nodes, former);
         nodes.remove(killed);
         servers.server(killed).kill();
-        Await.until("another node leads", PATIENCE, () -> !master(nodes).equals(former));
+        Await.until("another node is the master", PATIENCE, () -> !master(nodes).equals(former));
         assertEquals("1", Wire.ask(named(nodes, master(nodes)), "GET", "foo"));
     }
 

@@ -172,7 +172,7 @@ class SentinelClientsTest {
         }
     }
 
-    /// In strict mode, no master leads again before the sentinels have elected it.
+    /// In strict mode, no master resumes before the sentinels have elected it.
     @ParameterizedTest(name = "after a failover: {0}, sentinels without their data: {1}")
     @CsvSource({"false, false", "false, true", "true, true"})
     @Rotates

@@ -102,7 +102,7 @@ class ComposeTest {
 
     @Test
     @Rotates
-    void theReplicaLeadsWhenTheMasterIsKilled() throws Exception {
+    void replicaIsPromotedWhenTheMasterIsKilled() throws Exception {
         int replicaPort = Ports.take();
         var replica = """
                 environment: {REDPOLL_CONF_PORT: %1$d},

@@ -94,16 +94,16 @@ class AppendCheckerTest {
     }
 
     @Test
-    void twoLeadersInOneEpochAreFound() {
-        var leaderships = new Leaderships();
-        leaderships.add("shard-1", 1, "x");
-        leaderships.add("shard-1", 2, "y");
-        leaderships.add("shard-2", 2, "z");
-        leaderships.add("shard-1", 2, "y");
-        assertTrue(leaderships.split().isEmpty());
-        assertEquals(3, leaderships.count());
-        leaderships.add("shard-1", 2, "x");
-        assertEquals(1, leaderships.split().size());
-        assertTrue(leaderships.split().values().iterator().next().containsAll(List.of("x", "y")));
+    void twoMastersInOneEpochAreFound() {
+        var masters = new MastersByEpoch();
+        masters.add("shard-1", 1, "x");
+        masters.add("shard-1", 2, "y");
+        masters.add("shard-2", 2, "z");
+        masters.add("shard-1", 2, "y");
+        assertTrue(masters.split().isEmpty());
+        assertEquals(3, masters.count());
+        masters.add("shard-1", 2, "x");
+        assertEquals(1, masters.split().size());
+        assertTrue(masters.split().values().iterator().next().containsAll(List.of("x", "y")));
     }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.redpoll.chaos.cluster.ClusterServer;
-import io.redpoll.chaos.cluster.LeadershipWatch;
+import io.redpoll.chaos.cluster.MasterWatch;
 import io.redpoll.chaos.container.ContainerCluster;
 import io.redpoll.chaos.history.AppendChecker;
 import io.redpoll.chaos.history.AppendHistory;
@@ -119,7 +119,7 @@ class ContainerFaultsTest {
 
     private void replaceMaster(Consumer<ClusterServer> fault, Consumer<ClusterServer> repair) throws Exception {
         var master = cluster.masterOf(0);
-        try (var watch = new LeadershipWatch(cluster.nodes());
+        try (var watch = new MasterWatch(cluster.nodes());
                 var writers = new AppendingWriters(cluster.replicasOf(master).getFirst(), WRITERS, history)) {
             writers.awaitWrites(WRITES, "before the fault");
             fault.accept(master);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.redpoll.chaos.SharedCluster;
 import io.redpoll.chaos.cluster.ClusterServer;
 import io.redpoll.chaos.cluster.ClusterUnderTest;
-import io.redpoll.chaos.cluster.LeadershipWatch;
+import io.redpoll.chaos.cluster.MasterWatch;
 import io.redpoll.chaos.cluster.Topology;
 import io.redpoll.chaos.cluster.Wire;
 import io.redpoll.chaos.history.AppendChecker;
@@ -37,7 +37,7 @@ class KilledMastersTest {
     void noReplicatedWriteIsLostAndNoEpochHasTwoMasters(ClusterUnderTest cluster) throws Exception {
         var random = new Random(Seed.get());
         var history = new AppendHistory();
-        try (var watch = new LeadershipWatch(cluster.nodes());
+        try (var watch = new MasterWatch(cluster.nodes());
                 var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
             for (int round = 0; round < ROUNDS; round++) {
                 awaitEpochs(watch, MASTERS + round);
@@ -62,7 +62,7 @@ class KilledMastersTest {
     }
 
     /// The watch only samples, so it would miss the epoch of a master that is killed before it has answered once.
-    private static void awaitEpochs(LeadershipWatch watch, int count) {
+    private static void awaitEpochs(MasterWatch watch, int count) {
         Await.until(
                 "the watch has seen " + count + " epochs",
                 PATIENCE,
@@ -73,7 +73,7 @@ class KilledMastersTest {
             throws Exception {
         var survivor = cluster.replicasOf(victim).getFirst();
         cluster.kill(victim);
-        Await.until(survivor + " leads in place of " + victim, PATIENCE, () -> isMaster(survivor));
+        Await.until(survivor + " to replace " + victim, PATIENCE, () -> isMaster(survivor));
         writers.awaitWrites(WRITES_A_ROUND, "after the kill of " + victim);
         cluster.restart(victim);
         cluster.awaitHealth(PATIENCE);

@@ -52,8 +52,8 @@ class SentinelAttachmentTest {
         return sentinel;
     }
 
-    /// The master of each range of slots, and the epoch in which it leads.
-    private static List<String> leaderships(List<ClusterServer> nodes) throws IOException {
+    /// The master of each range of slots, and its epoch.
+    private static List<String> mastersWithEpochs(List<ClusterServer> nodes) throws IOException {
         var found = new ArrayList<String>();
         var topology = Topology.parse(String.valueOf(Wire.ask(nodes.getFirst(), "CLUSTER", "NODES")));
         for (var entry : topology.masters()) {
@@ -78,14 +78,14 @@ class SentinelAttachmentTest {
 
     private static void killAMaster(LocalServers servers, List<ClusterServer> nodes, AppendingWriters writers)
             throws Exception {
-        var before = leaderships(nodes);
+        var before = mastersWithEpochs(nodes);
         var victim = nodes.stream()
                 .skip(1) // the writers begin with the first one
                 .filter(node -> before.stream().anyMatch(line -> line.startsWith(node.address() + " ")))
                 .findFirst()
                 .orElseThrow();
         servers.server(victim).kill();
-        Await.until("a replica leads in place of " + victim, PATIENCE, () -> {
+        Await.until("a replica to replace " + victim, PATIENCE, () -> {
             var topology = Topology.parse(String.valueOf(Wire.ask(nodes.getFirst(), "CLUSTER", "NODES")));
             return topology.masters().size() == 3
                     && topology.masters().stream()
@@ -116,21 +116,21 @@ class SentinelAttachmentTest {
         var history = new AppendHistory();
         try (var writers = new AppendingWriters(seed, 1, history)) {
             writers.awaitWrites(WRITES, "before the change");
-            var before = leaderships(nodes);
+            var before = mastersWithEpochs(nodes);
 
             var attached = cli("sentinels", "attach", addresses, "--to", seed.address(), "--timeout", "200");
             assertTrue(attached.contains("[OK] the cluster has 3 sentinels"), attached);
-            assertEquals(before, leaderships(nodes), "no failover");
+            assertEquals(before, mastersWithEpochs(nodes), "no failover");
             writers.awaitWrites(WRITES, "with sentinel processes");
             Await.until("no node runs a sentinel", PATIENCE, () -> sentinelsInside(servers, nodes) == 0);
             assertTrue(cli("sentinels", "attach", addresses, "--to", seed.address(), "--timeout", "200")
                     .contains("already"));
             killAMaster(servers, nodes, writers);
 
-            var changed = leaderships(nodes);
+            var changed = mastersWithEpochs(nodes);
             var detached = cli("sentinels", "detach", seed.address(), "--timeout", "200");
             assertTrue(detached.contains("you can stop the process"), detached);
-            assertEquals(changed, leaderships(nodes), "no failover");
+            assertEquals(changed, mastersWithEpochs(nodes), "no failover");
             assertEquals(3, sentinelsInside(servers, nodes));
             for (var sentinel : sentinels) {
                 servers.server(sentinel).kill();

@@ -61,7 +61,7 @@ record ShardFaults(LocalProcesses cluster, Workloads workloads, Random random) {
                 }),
                 new Fault("master restarted at once", master -> {
                     cluster.kill(master);
-                    cluster.restart(master); // before or after another node leads
+                    cluster.restart(master); // before or after another node is the master
                 }),
                 new Fault("replica removed and added again", master -> {
                     var replica = anyReplica(master);

@@ -4,9 +4,9 @@ import static io.redpoll.testing.Need.CLUSTER;
 import static io.redpoll.testing.Need.ROOT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.chaos.cluster.LeadershipWatch;
 import io.redpoll.chaos.cluster.LocalProcesses;
 import io.redpoll.chaos.cluster.Machines;
+import io.redpoll.chaos.cluster.MasterWatch;
 import io.redpoll.chaos.scenario.ShardFaults.Fault;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.Rotation;
@@ -72,7 +72,7 @@ class StrictReplicationTest {
         };
         try (var cluster = new LocalProcesses("strict-" + reads, hosts, 1, 2, options)) {
             cluster.start();
-            try (var watch = new LeadershipWatch(cluster.nodes());
+            try (var watch = new MasterWatch(cluster.nodes());
                     var workloads = new Workloads(cluster.nodes(), random)) {
                 inject(new ShardFaults(cluster, workloads, random), hosts);
                 var violations = workloads.stopAndCheck(cluster);

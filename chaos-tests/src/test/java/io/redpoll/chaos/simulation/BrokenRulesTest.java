@@ -101,7 +101,7 @@ class BrokenRulesTest {
 
     /// A node with an empty directory has a new id and no vote anyway. So this one loses only its journal.
     @Test
-    void nodesWithoutAllDataVoteAndLead() {
+    void nodesWithoutAllDataVoteAndArePromoted() {
         assertFound(491, new Interference() {
             @Override
             void beforeStart(SimulatedDisk disk) {

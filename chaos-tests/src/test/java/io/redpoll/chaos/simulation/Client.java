@@ -19,7 +19,7 @@ final class Client {
     private static final long ANSWER_MS_MAX = 200;
 
     /// The share of reads among the commands of each client. The third client only reads, so it is the last to
-    /// notice that its master no longer leads.
+    /// notice that its master has stepped down.
     private static final double[] READS = {0.1, 0.3, 1};
 
     /// The probability that a writing client pauses after a command. Without new writes, a former master has the same

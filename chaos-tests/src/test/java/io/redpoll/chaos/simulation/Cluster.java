@@ -1,8 +1,8 @@
 package io.redpoll.chaos.simulation;
 
-import io.redpoll.chaos.history.Leaderships;
+import io.redpoll.chaos.history.MastersByEpoch;
 import io.redpoll.node.config.StrictConfig;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
@@ -30,11 +30,11 @@ final class Cluster {
     private final Network network;
     private final StrictConfig strict;
     private final List<Machine> machines;
-    private final Leaderships leaderships = new Leaderships();
+    private final MastersByEpoch mastersByEpoch = new MastersByEpoch();
     private final Interference interference;
     private VoterChanges changes = VoterChanges.NONE;
     private ControlState state = ControlState.empty();
-    private Consumer<Machine> onEpoch = leader -> {};
+    private Consumer<Machine> onEpoch = master -> {};
 
     /// @param nodes the size of the shard at first; there is one more machine
     Cluster(World world, Network network, int nodes, StrictConfig strict, Interference interference) {
@@ -74,8 +74,8 @@ final class Cluster {
         return machines;
     }
 
-    Machine machine(Leader leader) {
-        return machines.get(leader.port() - 1);
+    Machine machine(Master master) {
+        return machines.get(master.port() - 1);
     }
 
     Machine machine(NodeEntry node) {
@@ -99,18 +99,18 @@ final class Cluster {
     }
 
     /// Called when a node has begun an epoch.
-    void leads(Machine machine, String nodeId, long epoch) {
-        leaderships.add(shard().name(), epoch, nodeId);
+    void becameMaster(Machine machine, String nodeId, long epoch) {
+        mastersByEpoch.add(shard().name(), epoch, nodeId);
         onEpoch.accept(machine);
     }
 
-    /// Sets the listener that is told the leader's machine when an epoch begins.
+    /// Sets the listener that is told the master's machine when an epoch begins.
     void onEpoch(Consumer<Machine> listener) {
         onEpoch = listener;
     }
 
-    Leaderships leaderships() {
-        return leaderships;
+    MastersByEpoch mastersByEpoch() {
+        return mastersByEpoch;
     }
 
     private ControlOutcome propose(ControlEntry entry) {

@@ -1,18 +1,18 @@
 package io.redpoll.chaos.simulation;
 
 import io.redpoll.node.consensus.Feed;
-import io.redpoll.node.consensus.Follower;
-import io.redpoll.node.consensus.Leader;
-import io.redpoll.proto.rpc.FollowerMessage;
+import io.redpoll.node.consensus.FeedReceiver;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.Refusal;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A connection from a [Follower] to the [Feed] of its leader. It breaks if either process ends.
+/// A connection from a [FeedReceiver] to the [Feed] of its master. It breaks if either process ends.
 final class Connection implements Feed.Transport {
     /// As with TCP, a connection ends after this time if only one of its directions works.
     private static final long ONE_WAY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(2 * Cluster.SILENCE_MS_MAX);
@@ -25,31 +25,31 @@ final class Connection implements Feed.Transport {
     private final Interference interference;
 
     private Hello hello = Hello.getDefaultInstance();
-    private @Nullable SimulatedNode leader;
+    private @Nullable SimulatedNode master;
     private @Nullable Feed feed;
     private boolean isWoken;
 
-    /// The follower's end of its connections.
-    static final class Dialer implements Follower.Transport {
+    /// The replica's end of its connections.
+    static final class Dialer implements FeedReceiver.Transport {
         private final SimulatedNode node;
-        private @Nullable Follower follower;
+        private @Nullable FeedReceiver receiver;
         private @Nullable Connection current;
 
         Dialer(SimulatedNode node) {
             this.node = node;
         }
 
-        void follower(Follower created) {
-            follower = created;
+        void receiver(FeedReceiver created) {
+            receiver = created;
         }
 
         @Override
-        public void connect(Leader leader) {
-            current = new Connection(this, node.machine().cluster().machine(leader));
+        public void connect(Master master) {
+            current = new Connection(this, node.machine().cluster().machine(master));
         }
 
         @Override
-        public void send(FollowerMessage message) {
+        public void send(ReplicaMessage message) {
             Objects.requireNonNull(current).sendUp(message);
         }
 
@@ -73,7 +73,7 @@ final class Connection implements Feed.Transport {
         this.interference = client.interference();
     }
 
-    private void sendUp(FollowerMessage message) {
+    private void sendUp(ReplicaMessage message) {
         if (message.hasHello()) {
             hello = message.getHello();
             client.send(up, () -> server.arrive(this::accept));
@@ -81,7 +81,7 @@ final class Connection implements Feed.Transport {
         }
         var ack = interference.ack(message.getAck());
         client.send(up, () -> {
-            var process = leader;
+            var process = master;
             if (process != null) {
                 server.arrive(process, () -> {
                     if (feed != null) {
@@ -97,12 +97,12 @@ final class Connection implements Feed.Transport {
         var process = Objects.requireNonNull(server.process());
         var accepted = process.feed(interference.hello(hello), this);
         if (accepted == null) {
-            send(LeaderMessage.newBuilder()
-                    .setRefusal(Refusal.newBuilder().setReason("not the leader"))
+            send(MasterMessage.newBuilder()
+                    .setRefusal(Refusal.newBuilder().setReason("not the master"))
                     .build());
             return;
         }
-        leader = process;
+        master = process;
         feed = accepted;
         if (accepted.resume() < 0) {
             process.sendSnapshot(accepted);
@@ -116,7 +116,7 @@ final class Connection implements Feed.Transport {
     }
 
     @Override
-    public void send(LeaderMessage message) {
+    public void send(MasterMessage message) {
         var copy = copy(message).toBuilder();
         if (copy.hasWelcome()) {
             copy.setWelcome(interference.welcome(copy.getWelcome(), hello));
@@ -126,28 +126,28 @@ final class Connection implements Feed.Transport {
         server.send(down, () -> client.arrive(dialer.node, () -> receive(copy.build())));
     }
 
-    private static LeaderMessage copy(LeaderMessage message) {
+    private static MasterMessage copy(MasterMessage message) {
         try {
-            return LeaderMessage.parseFrom(message.toByteArray());
+            return MasterMessage.parseFrom(message.toByteArray());
         } catch (IOException impossible) {
             throw new AssertionError(impossible);
         }
     }
 
-    /// In production, a follower tries again after an error. Here, it would hide a fault of the leader.
-    private void receive(LeaderMessage message) {
-        var follower = Objects.requireNonNull(dialer.follower);
+    /// In production, a replica tries again after an error. Here, it would hide a fault of the master.
+    private void receive(MasterMessage message) {
+        var receiver = Objects.requireNonNull(dialer.receiver);
         if (dialer.current == this) {
-            follower.received(message);
-            if (follower.linkError().contains("does not continue")) {
-                throw new AssertionError(follower.linkError());
+            receiver.received(message);
+            if (receiver.linkError().contains("does not continue")) {
+                throw new AssertionError(receiver.linkError());
             }
         }
     }
 
     @Override
     public void wake() {
-        var process = leader;
+        var process = master;
         if (process != null && !isWoken) {
             isWoken = true;
             server.after(process, server.world.microseconds(5, 100), () -> sendDue(process));
@@ -172,7 +172,7 @@ final class Connection implements Feed.Transport {
         }
     }
 
-    /// Called regularly by the leader.
+    /// Called regularly by the master.
     void tick() {
         var open = Objects.requireNonNull(feed);
         if (server.nowNs() - open.progress().heardAtNs() > ONE_WAY_NS_MAX) {
@@ -186,7 +186,7 @@ final class Connection implements Feed.Transport {
         Objects.requireNonNull(feed).end(reason);
     }
 
-    /// Releases the leader's journal after its process has ended.
+    /// Releases the master's journal after its process has ended.
     void free() {
         var ignored = Objects.requireNonNull(feed).close();
     }

@@ -3,18 +3,18 @@ package io.redpoll.chaos.simulation;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Injects faults into machines and the network at random, most often into the leader's machine, and repairs them
+/// Injects faults into machines and the network at random, most often into the master's machine, and repairs them
 /// later.
 final class Faults {
-    private static final double LEADER_CHOSEN = 0.6;
+    private static final double MASTER_CHOSEN = 0.6;
     private static final double LONG_OUTAGE = 0.2;
     private static final double HEALED = 0.25;
 
-    /// The share of runs in which each new leader is cut off at the beginning of its epoch.
+    /// The share of runs in which each new master is cut off at the beginning of its epoch.
     private static final double SHORT_EPOCHS = 0.2;
 
-    /// The probability that such a leader is cut off when it has answered one command. If that is a read, it has shown
-    /// writes of earlier epochs, and no write of its own protects them.
+    /// The probability that such a master is cut off when it has answered one command. If that is a read, it has
+    /// shown writes of earlier epochs, and no write of its own protects them.
     private static final double AFTER_FIRST_REPLY = 0.4;
 
     /// The probability that a power failure of all machines damages a file.
@@ -63,19 +63,19 @@ final class Faults {
         return powerFailuresInWrites;
     }
 
-    /// Cuts off one leader after the other, each in the first 50 ms of its epoch or after its first reply. Their
+    /// Cuts off one master after the other, each in the first 50 ms of its epoch or after its first reply. Their
     /// journals
     /// diverge, because clients still reach them.
     private void shortenEpochs() {
         cutOffAlone(anyMachine());
-        cluster.onEpoch(leader -> {
+        cluster.onEpoch(master -> {
             if (world.happens(HEALED)) {
                 network.heal();
             }
             if (world.happens(AFTER_FIRST_REPLY)) {
-                leader.afterNextReply(() -> cutOffAlone(leader));
+                master.afterNextReply(() -> cutOffAlone(master));
             } else {
-                world.after(world.happens(0.5) ? 0 : world.milliseconds(0, 50), () -> cutOffAlone(leader));
+                world.after(world.happens(0.5) ? 0 : world.milliseconds(0, 50), () -> cutOffAlone(master));
             }
         });
     }
@@ -122,10 +122,10 @@ final class Faults {
 
     private Machine anyMachine() {
         var machines = cluster.machines();
-        if (world.happens(LEADER_CHOSEN)) {
+        if (world.happens(MASTER_CHOSEN)) {
             for (var machine : machines) {
                 var node = machine.process();
-                if (node != null && node.role().isLeading()) {
+                if (node != null && node.role().isMaster()) {
                     return machine;
                 }
             }

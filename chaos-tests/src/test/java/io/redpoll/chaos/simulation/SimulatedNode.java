@@ -6,10 +6,10 @@ import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.consensus.EpochTables;
 import io.redpoll.node.consensus.Feed;
-import io.redpoll.node.consensus.Follower;
+import io.redpoll.node.consensus.FeedReceiver;
 import io.redpoll.node.consensus.JournalGate;
-import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.consensus.Lease;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.consensus.Quorum;
 import io.redpoll.node.consensus.ReplicationChain;
@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The process of a node: the consensus code that runs in production, a simple dataset instead of the keyspace,
 /// and steps instead of threads.
-final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
+final class SimulatedNode implements ShardRole.Node, Feed.Node, FeedReceiver.Node {
     private static final Path DIRECTORY = Path.of("/data");
     private static final JournalConfig CONFIG = new JournalConfig(
             true,
@@ -76,8 +76,8 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
             1 << 20,
             0);
 
-    private static final Follower.Settings SETTINGS =
-            new Follower.Settings("node", 0, false, Cluster.SILENCE_MS_MAX, Cluster.SILENCE_MS_MAX);
+    private static final FeedReceiver.Settings SETTINGS =
+            new FeedReceiver.Settings("node", 0, false, Cluster.SILENCE_MS_MAX, Cluster.SILENCE_MS_MAX);
     private static final Feed.Limits LIMITS = new Feed.Limits(1 << 20, Cluster.HEARTBEAT_NS);
 
     private static final int BUFFER_BYTES = 1 << 20;
@@ -94,7 +94,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
 
     private final Machine machine;
     private final NodeIdentity identity;
-    private final Leader self;
+    private final Master self;
     private final Journal journal;
     private final AofLoadResult loaded;
     private final ServingState state;
@@ -111,7 +111,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     private AofWriter writer;
     private boolean isWriting;
     private @Nullable Base base;
-    private @Nullable Follower link;
+    private @Nullable FeedReceiver link;
     private boolean keepsStream;
     private boolean caughtUp;
     private boolean wasCurrent;
@@ -120,7 +120,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
         this.machine = machine;
         var random = machine.world.random();
         identity = NodeIdentity.open(DIRECTORY, machine.disk(), random);
-        self = Leader.node(identity.nodeId(), "node", machine.place + 1);
+        self = Master.node(identity.nodeId(), "node", machine.place + 1);
         journal = new Journal(CONFIG);
         try {
             loaded = load(data);
@@ -178,7 +178,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
 
     private void tick() throws IOException {
         configure();
-        wasCurrent |= role.isLeading() || isLinked();
+        wasCurrent |= role.isMaster() || isLinked();
         var following = link;
         if (following != null) {
             following.tick();
@@ -188,7 +188,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     }
 
     private boolean isLinked() {
-        return link != null && link.link() == Follower.Link.CONNECTED;
+        return link != null && link.link() == FeedReceiver.Link.CONNECTED;
     }
 
     /// Frees off-heap memory after the process has ended.
@@ -245,7 +245,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
 
     @Override
     public boolean isInFullSync() {
-        return link != null && link.link() == Follower.Link.SYNC;
+        return link != null && link.link() == FeedReceiver.Link.SYNC;
     }
 
     @Override
@@ -271,8 +271,8 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     public void awaitWrites() {}
 
     @Override
-    public void leadershipEnded(long leadership, String reason) {
-        gate.steppedDown(leadership, true);
+    public void masterPeriodEnded(long masterPeriod, String reason) {
+        gate.steppedDown(masterPeriod, true);
         served.forEach(connection -> connection.end(reason));
     }
 
@@ -281,12 +281,13 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
 
     @Override
     public void epochBegan() {
-        machine.cluster().leads(machine, identity.nodeId(), journal.epochs().epoch());
+        machine.cluster()
+                .becameMaster(machine, identity.nodeId(), journal.epochs().epoch());
         write();
     }
 
     @Override
-    public void leads() {}
+    public void becameMaster() {}
 
     @Override
     public void stopFollowing() {
@@ -302,18 +303,18 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     }
 
     @Override
-    public void follow(Leader leader) {
-        if (link != null && link.leader().isAt(leader)) {
+    public void follow(Master master) {
+        if (link != null && link.master().isAt(master)) {
             return;
         }
-        if (role.isLeading()) {
-            role.stepDown("this node is to follow " + leader);
+        if (role.isMaster()) {
+            role.stepDown("this node is to follow " + master);
         }
         stopFollowing();
-        state.restrict(ServingState.FOLLOWER);
+        state.restrict(ServingState.REPLICA);
         var transport = new Connection.Dialer(this);
-        link = new Follower(this, transport, journal, identity, true, lease, SETTINGS, machine, leader, caughtUp);
-        transport.follower(link);
+        link = new FeedReceiver(this, transport, journal, identity, true, lease, SETTINGS, machine, master, caughtUp);
+        transport.receiver(link);
         link.connect();
     }
 
@@ -330,9 +331,9 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
         return reply;
     }
 
-    LeadReply lead(LeadRequest request) throws IOException {
+    LeadReply becomeMaster(LeadRequest request) throws IOException {
         apply(request.getMap());
-        return role.lead(request);
+        return role.becomeMaster(request);
     }
 
     FollowReply follow(FollowRequest request) throws IOException {
@@ -356,21 +357,21 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     }
 
     StatusReply status() {
-        boolean leading = role.isLeading();
+        boolean isMaster = role.isMaster();
         return StatusReply.newBuilder()
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
-                .setRole(leading ? Role.LEADER : Role.FOLLOWER)
+                .setRole(isMaster ? Role.MASTER : Role.REPLICA)
                 .setPromisedEpoch(identity.promisedEpoch())
                 .setPosition(EpochTables.position(journal))
                 .setDurableOffset(journal.file().durable())
-                .setLeaderId(link == null ? "" : link.leader().id())
+                .setMasterId(link == null ? "" : link.master().id())
                 .setCaughtUp(isCaughtUp())
                 .setLinkUp(isLinked())
-                .setStrictReplicas(leading ? agreement.replicas() : 0)
-                .setStrictWaiting(leading && !agreement.isReached())
+                .setStrictReplicas(isMaster ? agreement.replicas() : 0)
+                .setStrictWaiting(isMaster && !agreement.isReached())
                 .setVotersVersion(agreement.version())
-                .setMissedLeader(!wasCurrent && !leading && !isLinked())
+                .setMissedMaster(!wasCurrent && !isMaster && !isLinked())
                 .build();
     }
 
@@ -378,7 +379,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
 
     /// CLUSTER RESET on a replica that is not in the map: it keeps its id, and deletes its data and its promise.
     void reset() throws IOException {
-        if (state.slots().shardOfNode(identity.nodeId()) == null && !role.isLeading()) {
+        if (state.slots().shardOfNode(identity.nodeId()) == null && !role.isMaster()) {
             stopFollowing();
             replace("", 0, EpochTable.EMPTY);
             complete(Objects.requireNonNull(base));
@@ -387,17 +388,17 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
         }
     }
 
-    /// Runs a command if this node leads.
+    /// Runs a command if this node is the master.
     ///
     /// @param noAnswer receives true if the command was refused, and false if it may or may not have run
     void run(ClientCommand command, Consumer<ClientReply> answer, Consumer<Boolean> noAnswer) {
-        if (!role.isLeading() || state.is(ServingState.FOLLOWER)) {
+        if (!role.isMaster() || state.is(ServingState.REPLICA)) {
             noAnswer.accept(true);
             return;
         }
-        long leadership = state.leadership();
+        long masterPeriod = state.masterPeriod();
         var reply = execute(command);
-        Runnable hold = () -> hold(leadership, () -> answer.accept(reply), () -> noAnswer.accept(false));
+        Runnable hold = () -> hold(masterPeriod, () -> answer.accept(reply), () -> noAnswer.accept(false));
         if (machine.world.happens(DELAYED)) {
             machine.after(this, machine.world.milliseconds(1, 600), hold::run);
         } else {
@@ -415,8 +416,8 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     }
 
     /// Sends a reply as soon as the gate allows it.
-    private void hold(long leadership, Runnable send, Runnable onLoss) {
-        var condition = gate.conditionOfData(leadership);
+    private void hold(long masterPeriod, Runnable send, Runnable onLoss) {
+        var condition = gate.conditionOfData(masterPeriod);
         if (condition == null) {
             send.run();
         } else {
@@ -457,7 +458,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
 
     // Called by [Feed], and for its connection.
 
-    /// Accepts a follower's stream; null if this node does not lead.
+    /// Accepts a replica's stream; null if this node is not the master.
     @Nullable
     Feed feed(Hello hello, Connection connection) {
         role.heard(hello);
@@ -500,10 +501,10 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
 
     @Override
     public @Nullable ReplicationChain upstream() {
-        return role.isLeading() ? new ReplicationChain(role.ledEpoch(), List.of()) : null;
+        return role.isMaster() ? new ReplicationChain(role.masterEpoch(), List.of()) : null;
     }
 
-    // Called by [Follower].
+    // Called by [FeedReceiver].
 
     @Override
     public boolean lacksWrite() {
@@ -515,9 +516,9 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
         return false;
     }
 
-    /// If the node has keys from a damaged file and the leader has none, its log asks the operator to decide.
+    /// If the node has keys from a damaged file and the master has none, its log asks the operator to decide.
     @Override
-    public boolean allowsReplacement(Leader leader, String loss) {
+    public boolean allowsReplacement(Master master, String loss) {
         if (machine.disk().isDamaged() && journal.epochs().starts().isEmpty() && loss.contains("no common history")) {
             machine.after(this, machine.world.milliseconds(1, 600), machine::restartEmpty);
         }
@@ -525,7 +526,7 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     }
 
     @Override
-    public boolean savesUnrelatedData(Leader leader) {
+    public boolean savesUnrelatedData(Master master) {
         return false;
     }
 
@@ -542,9 +543,9 @@ final class SimulatedNode implements ShardRole.Node, Feed.Node, Follower.Node {
     public void published(Publication publication) {}
 
     @Override
-    public Follower.Resynchronization resynchronize(Welcome welcome, EpochTable history) {
+    public FeedReceiver.Resynchronization resynchronize(Welcome welcome, EpochTable history) {
         var received = new StringBuilder();
-        return new Follower.Resynchronization() {
+        return new FeedReceiver.Resynchronization() {
             @Override
             public void add(ByteString commands, boolean more) {
                 received.append(commands.toString(StandardCharsets.ISO_8859_1));

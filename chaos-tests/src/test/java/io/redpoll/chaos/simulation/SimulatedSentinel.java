@@ -255,7 +255,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
         var sent = request.toBuilder()
                 .setPosition(promised.getOrDefault(node.getId() + request.getEpoch(), request.getPosition()))
                 .build();
-        request(node, process -> process.lead(sent), then, () -> then.accept(LeadReply.getDefaultInstance()));
+        request(node, process -> process.becomeMaster(sent), then, () -> then.accept(LeadReply.getDefaultInstance()));
     }
 
     /// Like [#call], for a request of an election, which gets either the reply or a timeout.

@@ -99,28 +99,30 @@ final class Simulation {
         } else {
             violations.add(NO_RECOVERY + describe());
         }
-        cluster.leaderships().split().forEach((reign, who) -> violations.add(reign + " has two leaders: " + who));
+        cluster.mastersByEpoch()
+                .split()
+                .forEach((shardEpoch, who) -> violations.add(shardEpoch + " has two masters: " + who));
         return new Verdict(
                 violations,
                 appends.answered(),
-                cluster.leaderships().count(),
+                cluster.mastersByEpoch().count(),
                 faults.powerFailures(),
                 faults.powerFailuresInWrites(),
                 cluster.changes());
     }
 
-    /// Whether a master leads, all nodes are voters, and all have the same journal.
+    /// Whether there is one master, all nodes are voters, and all have the same journal.
     private boolean hasRecovered() {
         var processes = cluster.machines().stream().map(Machine::process).toList();
         if (processes.contains(null) || cluster.shard().agreeRequest().getNodesCount() != processes.size()) {
             return false;
         }
         var running = processes.stream().map(Objects::requireNonNull).toList();
-        var leaders = running.stream().filter(node -> node.role().isLeading()).toList();
-        if (leaders.size() != 1) {
+        var masters = running.stream().filter(node -> node.role().isMaster()).toList();
+        if (masters.size() != 1) {
             return false;
         }
-        var journal = leaders.getFirst().journal();
+        var journal = masters.getFirst().journal();
         return running.stream()
                 .allMatch(node -> node.journal().end() == journal.end()
                         && node.journal().epochs().equals(journal.epochs())

@@ -53,8 +53,8 @@ public final class ClusterReadyWaiter {
         }
     }
 
-    /// Waits until there is a cluster, all masters lead, all replicas follow and vote, and the sentinels inside the
-    /// nodes survive the loss of one node.
+    /// Waits until there is a cluster, all masters have their role, all replicas follow and vote, and the
+    /// sentinels inside the nodes survive the loss of one node.
     ///
     /// @param map supplies the cluster map; it fails or returns an empty map as long as there is no cluster
     /// @param progress receives a description of the progress
@@ -92,7 +92,7 @@ public final class ClusterReadyWaiter {
             var absent = new Absent(new ArrayList<>(), new ArrayList<>());
             for (ShardEntry shard : view.map().getShardsList()) {
                 var master = view.status(shard.getMaster());
-                if (master == null || master.getRole() != Role.LEADER) {
+                if (master == null || master.getRole() != Role.MASTER) {
                     absent.masters.add(shard.getMaster());
                 }
                 for (var id : shard.getReplicasList()) {

@@ -37,7 +37,7 @@ final class Failovers {
 
         void observe(ClusterView view) {
             var status = view.status(node);
-            isFinal |= status != null && status.getRole() == Role.LEADER;
+            isFinal |= status != null && status.getRole() == Role.MASTER;
             if (!isFinal && status != null && status.getLinkUp()) {
                 long now = status.getUndoneBytes();
                 bytes = now < before ? now : now - before; // less than before if the node was restarted
@@ -48,7 +48,7 @@ final class Failovers {
     private final Deque<Failover> latest = new ArrayDeque<>();
     private final Map<String, String> masters = new HashMap<>();
     private final Map<String, Long> undoneByMaster = new HashMap<>();
-    private final Map<String, Long> leaderlessSinceNs = new HashMap<>();
+    private final Map<String, Long> withoutMasterSinceNs = new HashMap<>();
 
     /// When the shards were last observed; null at first.
     private @Nullable Long lastNs;
@@ -62,11 +62,11 @@ final class Failovers {
         lastNs = nowNs;
         for (var shard : view.map().getShardsList()) {
             var master = view.status(shard.getMaster());
-            if (master == null || master.getRole() != Role.LEADER) {
-                leaderlessSinceNs.putIfAbsent(shard.getId(), beforeNs);
+            if (master == null || master.getRole() != Role.MASTER) {
+                withoutMasterSinceNs.putIfAbsent(shard.getId(), beforeNs);
                 continue;
             }
-            var since = leaderlessSinceNs.remove(shard.getId());
+            var since = withoutMasterSinceNs.remove(shard.getId());
             var former = masters.put(shard.getId(), shard.getMaster());
             undoneByMaster.put(shard.getMaster(), master.getUndoneBytes());
             if (former != null && !former.equals(shard.getMaster())) {

@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/// Moves the leadership of a shard while its master is alive.
+/// Moves the master role of a shard while its master is alive.
 @Command(
         name = "failover",
         mixinStandardHelpOptions = true,
@@ -68,7 +68,7 @@ public final class FailoverCommand implements Callable<Integer> {
             var reply = sentinels.handOver(HandOverRequest.newBuilder()
                     .setNodeId(chosen.getId())
                     .setGoal(
-                            before.isMaster(chosen.getId()) && !isForcedToLead(chosen, channels)
+                            before.isMaster(chosen.getId()) && !isForcedToBeMaster(chosen, channels)
                                     ? HandOverGoal.TO_GO
                                     : HandOverGoal.TO_LEAD)
                     .setForce(isForced)
@@ -92,14 +92,14 @@ public final class FailoverCommand implements Callable<Integer> {
         }
     }
 
-    /// Whether the map's master is running but does not lead, because the sentinels cannot elect it.
-    private boolean isForcedToLead(NodeEntry master, RpcChannels channels) {
+    /// Whether the map's master is running but has stepped down, and the sentinels cannot elect it.
+    private boolean isForcedToBeMaster(NodeEntry master, RpcChannels channels) {
         if (!isForced) {
             return false;
         }
         try {
             var address = channels.address(master);
-            return ClusterView.await(ClusterView.status(address, channels)).getRole() != Role.LEADER;
+            return ClusterView.await(ClusterView.status(address, channels)).getRole() != Role.MASTER;
         } catch (StatusRuntimeException down) {
             return false;
         }

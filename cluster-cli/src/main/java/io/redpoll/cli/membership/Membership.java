@@ -32,8 +32,8 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     /// Longer than the time that a leaving node waits for another node to replace its sentinel.
     private static final int RESET_TIMEOUT_MS = 40_000;
 
-    /// Adds an empty node, and waits until it leads or follows. A node that was added before, by a command that
-    /// did not finish, is not added again.
+    /// Adds an empty node, and waits until it is a master or a replica. A node that was added before, by a command
+    /// that did not finish, is not added again.
     ///
     /// @param master the node that it must follow; null to make it the master of a new shard
     /// @return its id
@@ -126,7 +126,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
 
     private static boolean isServing(ClusterView view, String id) {
         var status = view.status(id);
-        return status != null && (view.isMaster(id) ? status.getRole() == Role.LEADER : status.getLinkUp());
+        return status != null && (view.isMaster(id) ? status.getRole() == Role.MASTER : status.getLinkUp());
     }
 
     /// Removes a node that has no slots, or whose shard has other nodes. A master hands over first, and clients

@@ -158,7 +158,7 @@ public final class Checkup {
     /// @throws OperatorException if there is no cluster, or if it does not answer
     public static List<Finding> of(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
         var checkup = new Checkup(Evidence.collect(sentinels, credentials, channels));
-        checkup.leaders();
+        checkup.masters();
         checkup.sentinels(EmbeddedGroupCheck.problems(checkup.view, channels, sentinels.readSeconds()));
         checkup.nodes();
         checkup.clients();
@@ -235,22 +235,22 @@ public final class Checkup {
         return list;
     }
 
-    private void leaders() {
+    private void masters() {
         int before = findings.size();
         for (var shard : view.map().getShardsList()) {
             var master = view.status(shard.getMaster());
-            boolean isLed = false;
+            boolean hasMaster = false;
             for (var id : shard.getReplicasList()) {
                 var replica = view.status(id);
-                if (replica != null && replica.getRole() == Role.LEADER) {
-                    isLed = true;
+                if (replica != null && replica.getRole() == Role.MASTER) {
+                    hasMaster = true;
                     problem(
                             "%s: %s leads, but the map says replica".formatted(shard.getName(), view.address(id)),
                             "If this lasts, it does not reach the sentinels, and what clients write there will be undone:"
                                     + " repair its network, or stop it.");
                 }
             }
-            if (!isLed && (master == null || master.getRole() != Role.LEADER)) {
+            if (!hasMaster && (master == null || master.getRole() != Role.MASTER)) {
                 withoutMaster(shard);
             } else if (master != null && master.getCutOff()) {
                 problem(
@@ -306,7 +306,7 @@ public final class Checkup {
         for (var shard : view.map().getShardsList()) {
             for (var id : shard.getReplicasList()) {
                 var replica = view.status(id);
-                if (replica != null && replica.getRole() == Role.FOLLOWER && !replica.getLinkUp()) {
+                if (replica != null && replica.getRole() == Role.REPLICA && !replica.getLinkUp()) {
                     problem(
                             "%s: replica %s is not linked to its master".formatted(shard.getName(), view.address(id)),
                             replica.getLinkError().isEmpty()

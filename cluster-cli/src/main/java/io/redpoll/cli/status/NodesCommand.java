@@ -120,9 +120,9 @@ public final class NodesCommand implements Callable<Integer> {
                 return "accepts no writes";
             }
             if (isMaster()) {
-                return status.getRole() == Role.LEADER ? "leads" : "does not lead";
+                return status.getRole() == Role.MASTER ? "leads" : "does not lead";
             }
-            if (status.getRole() == Role.LEADER) {
+            if (status.getRole() == Role.MASTER) {
                 return "leads, but the map says replica";
             }
             return status.getLinkUp() ? "follows" : "not linked to its master";

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class FailoversTest {
-    private static final StatusReply LEADER =
-            StatusReply.newBuilder().setRole(Role.LEADER).build();
+    private static final StatusReply MASTER =
+            StatusReply.newBuilder().setRole(Role.MASTER).build();
 
     private final Failovers failovers = new Failovers();
 
@@ -34,15 +34,15 @@ class FailoversTest {
 
     @Test
     void aPlannedFailoverHasNotLostWhatWasLostBefore() {
-        failovers.observe(view("a", Map.of("a", LEADER)), 0, 0);
-        failovers.observe(view("b", Map.of("b", LEADER)), 0, 0);
+        failovers.observe(view("a", Map.of("a", MASTER)), 0, 0);
+        failovers.observe(view("b", Map.of("b", MASTER)), 0, 0);
         assertFalse(failovers.json().get(0).has("undoneBytes"));
-        failovers.observe(view("b", Map.of("b", LEADER, "a", follower(5000))), 0, 0);
+        failovers.observe(view("b", Map.of("b", MASTER, "a", replica(5000))), 0, 0);
         assertEquals(5000, failovers.json().get(0).get("undoneBytes").asLong());
 
-        var again = LEADER.toBuilder().setUndoneBytes(5000).build();
-        failovers.observe(view("a", Map.of("a", again, "b", follower(0))), 0, 0);
-        failovers.observe(view("b", Map.of("b", LEADER, "a", follower(5000))), 0, 0);
+        var again = MASTER.toBuilder().setUndoneBytes(5000).build();
+        failovers.observe(view("a", Map.of("a", again, "b", replica(0))), 0, 0);
+        failovers.observe(view("b", Map.of("b", MASTER, "a", replica(5000))), 0, 0);
         var shown = failovers.json();
         assertEquals(
                 List.of(0L, 0L, 5000L),
@@ -52,9 +52,9 @@ class FailoversTest {
                         shown.get(2).get("undoneBytes").asLong()));
     }
 
-    private static StatusReply follower(long undoneBytes) {
+    private static StatusReply replica(long undoneBytes) {
         return StatusReply.newBuilder()
-                .setRole(Role.FOLLOWER)
+                .setRole(Role.REPLICA)
                 .setLinkUp(true)
                 .setUndoneBytes(undoneBytes)
                 .build();
@@ -62,9 +62,9 @@ class FailoversTest {
 
     /// A cluster of two nodes and one shard.
     ///
-    /// @param leading the node that leads; empty if none does
-    private static ClusterView view(String master, String leading) {
-        return view(master, leading.isEmpty() ? Map.of() : Map.of(leading, LEADER));
+    /// @param actualMaster the node that is the master; empty if there is none
+    private static ClusterView view(String master, String actualMaster) {
+        return view(master, actualMaster.isEmpty() ? Map.of() : Map.of(actualMaster, MASTER));
     }
 
     private static ClusterView view(String master, Map<String, StatusReply> statuses) {

@@ -49,7 +49,7 @@ class SessionsTest {
                             ? "OK"
                             : new FakeResp.Refusal("WRONGPASS invalid username-password pair or user is disabled.");
         }
-        lead(one, other);
+        promote(one, other);
         sessions = new Sessions(new ClusterAccess(new ClusterOptions(), one.address()));
     }
 
@@ -61,12 +61,10 @@ class SessionsTest {
         sentinel.close();
     }
 
-    private void lead(FakeNode master, FakeNode replica) {
-        master.status = master.status.toBuilder().setRole(Role.LEADER).build();
-        replica.status = replica.status.toBuilder()
-                .setRole(Role.FOLLOWER)
-                .setLinkUp(true)
-                .build();
+    private void promote(FakeNode master, FakeNode replica) {
+        master.status = master.status.toBuilder().setRole(Role.MASTER).build();
+        replica.status =
+                replica.status.toBuilder().setRole(Role.REPLICA).setLinkUp(true).build();
         one.slots = List.of(
                 List.of(0L, 16383L, List.of("127.0.0.1", (long) master.address().port(), master.id())));
         other.slots = one.slots;
@@ -111,7 +109,7 @@ class SessionsTest {
         await(first, state -> state.path("version").asInt(0) == 1);
         sessions.logOut(id);
         assertThrows(OperatorException.class, first::use);
-        lead(other, one);
+        promote(other, one);
 
         var state = await(logIn("default", ""), now -> now.path("version").asInt(0) == 2);
         assertEquals(
@@ -123,7 +121,7 @@ class SessionsTest {
     void problemsStayWhileTheClusterIsCheckedAgain() throws InterruptedException {
         var session = logIn("default", "");
         await(session, state -> state.has("findings") && !state.get("checking").asBoolean());
-        lead(other, one);
+        promote(other, one);
         assertNotNull(
                 await(session, state -> state.path("version").asInt(0) == 2).get("findings"));
     }

@@ -105,7 +105,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// The state of this node in its shard.
     ///
     /// @param id the id of this node's last shard; empty if the node is new or was reset
-    public record OwnShard(Supplier<String> id, BooleanSupplier isLeading, BooleanSupplier hasKeys) {}
+    public record OwnShard(Supplier<String> id, BooleanSupplier isMaster, BooleanSupplier hasKeys) {}
 
     public ClusterMeetService(
             ServingState state,

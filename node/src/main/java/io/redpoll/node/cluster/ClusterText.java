@@ -20,7 +20,7 @@ public final class ClusterText {
     ///
     /// @param output gets the text in short pieces, because the moving slots can make one line a megabyte long
     static void nodes(SlotMap slots, NodeEntry self, Session session, Consumer<String> output) {
-        for (var node : isUnknownToLeader(slots) ? List.of(self) : slots.nodes()) {
+        for (var node : isMissingFromMap(slots) ? List.of(self) : slots.nodes()) {
             output.accept(lineWithoutSlots(node, slots, session));
             var shard = slots.shardOfNode(node.getId());
             if (shard != null && isMaster(node, shard)) {
@@ -35,7 +35,7 @@ public final class ClusterText {
         }
     }
 
-    private static boolean isUnknownToLeader(SlotMap slots) {
+    private static boolean isMissingFromMap(SlotMap slots) {
         return slots.node(slots.self()) == null;
     }
 
@@ -110,7 +110,7 @@ public final class ClusterText {
     /// The text of CLUSTER INFO.
     public static String info(ServingState state) {
         var map = state.slots();
-        var slots = isUnknownToLeader(map) ? SlotMap.none(map.self()) : map;
+        var slots = isMissingFromMap(map) ? SlotMap.none(map.self()) : map;
         int failing = failingSlots(slots);
         long epoch =
                 slots.shards().stream().mapToLong(ShardEntry::getEpoch).max().orElse(0);

@@ -467,9 +467,10 @@ public final class ControlLink implements AutoCloseable {
         return streams.refusal();
     }
 
-    /// Asks the sentinels to hand a shard over to another leader. If a sentinel cannot be reached, tries the next one.
+    /// Asks the sentinels to hand a shard over to another master. If a sentinel cannot be reached, tries the next
+    /// one.
     ///
-    /// @param request must name the new leader, so that it takes effect only once even if two sentinels receive it
+    /// @param request must name the new master, so that it takes effect only once even if two sentinels receive it
     public CompletableFuture<HandOverReply> handOver(HandOverRequest request) {
         var answer = new CompletableFuture<HandOverReply>();
         askForHandOver(request, Deadline.after(ANSWER_SECONDS, TimeUnit.SECONDS), answer);

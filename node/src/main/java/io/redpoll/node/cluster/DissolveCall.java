@@ -72,7 +72,7 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
         }
         requireUnused();
         // An election sends the map to the new master, where it could arrive after the last step.
-        if (!hosting.isGroupComplete() || !shard.isLeading().getAsBoolean()) {
+        if (!hosting.isGroupComplete() || !shard.isMaster().getAsBoolean()) {
             throw MembershipLock.tryAgain("a cluster is still starting its sentinels or electing its masters");
         }
     }

@@ -22,20 +22,20 @@ import java.util.function.IntConsumer;
 public final class ServingState {
     /// The data is not complete yet.
     public static final int LOADING = 1;
-    /// This node does not lead its shard: clients cannot write, and may be allowed to read.
-    public static final int FOLLOWER = 1 << 1;
+    /// This node is not the master of its shard: clients cannot write, and may be allowed to read.
+    public static final int REPLICA = 1 << 1;
     /// Writes wait for a planned hand-over.
     public static final int PAUSED = 1 << 2;
-    /// A leader that cannot renew its write lease: it accepts no writes, because they might be lost.
+    /// A master that cannot renew its write lease: it accepts no writes, because they might be lost.
     public static final int CUT_OFF = 1 << 3;
     /// In strict mode: too few replicas are connected to make a reply safe.
     public static final int NO_QUORUM = 1 << 16;
-    /// This node is a follower that has lost its leader.
+    /// This node is a replica that has lost its master.
     public static final int STALE = 1 << 4;
     /// Fewer replicas are up to date than `min-replicas-to-write` requires.
     public static final int FEW_REPLICAS = 1 << 6;
-    /// The shard is changing its leader: commands on its keys wait until the new leader is known.
-    public static final int BETWEEN_LEADERS = 1 << 7;
+    /// The shard is changing its master: commands on its keys wait until the new master is known.
+    public static final int BETWEEN_MASTERS = 1 << 7;
     /// Writes wait because CLIENT PAUSE said so.
     public static final int WRITES_PAUSED = 1 << 8;
     /// All commands wait because CLIENT PAUSE said so. Set together with [#WRITES_PAUSED].
@@ -77,7 +77,7 @@ public final class ServingState {
     private volatile int restrictions;
 
     private volatile IntConsumer onLift = lifted -> {};
-    private volatile long leadership;
+    private volatile long masterPeriod;
     private volatile SlotMap slots;
     private List<SlotRange> frozen = List.of();
     private volatile Endpoint preferredEndpoint = Endpoint.IP;
@@ -125,13 +125,13 @@ public final class ServingState {
         onLift = listener;
     }
 
-    /// A number that changes each time this node becomes the leader of its shard; 0 while it does not lead.
-    public long leadership() {
-        return leadership;
+    /// A number that changes each time this node becomes the master of its shard; 0 while it is not the master.
+    public long masterPeriod() {
+        return masterPeriod;
     }
 
-    public void leadership(long number) {
-        leadership = number;
+    public void masterPeriod(long number) {
+        masterPeriod = number;
     }
 
     public boolean isClusterEnabled() {

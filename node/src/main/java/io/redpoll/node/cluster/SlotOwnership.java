@@ -123,7 +123,7 @@ public final class SlotOwnership {
         var slots = state.slots();
         var move = slots.move(slot);
         var own = slots.shardOfNode(slots.self());
-        if (move == null || own == null || !slots.isMaster() || state.is(ServingState.FOLLOWER)) {
+        if (move == null || own == null || !slots.isMaster() || state.is(ServingState.REPLICA)) {
             return refusal("The owner of hash slot " + slot + " has changed, try again");
         }
         long epoch = own.getEpoch(); // so that a waiting thread does not keep the shard

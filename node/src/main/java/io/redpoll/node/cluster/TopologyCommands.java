@@ -317,11 +317,11 @@ public final class TopologyCommands implements Family {
             .since("3.0.0", "O(1)")
             .by(this::failover);
 
-    /// Replies with OK once this node is the leader. TAKEOVER, which in Redis needs no agreement of other nodes, is the
-    /// same as FORCE here: no node becomes the master without the sentinels.
+    /// Replies with OK once this node is the master. TAKEOVER, which in Redis needs no agreement of other nodes,
+    /// is the same as FORCE here: no node becomes the master without the sentinels.
     ///
-    /// With FORCE, this node becomes the leader even if no node is known to have all data. A master that the
-    /// sentinels cannot elect for that reason also accepts FORCE, and then leads again.
+    /// With FORCE, this node becomes the master even if no node is known to have all data. A master that the
+    /// sentinels cannot elect for that reason also accepts FORCE, and then becomes the master again.
     void failover(Call call) {
         requireCluster();
         boolean force = false;
@@ -331,7 +331,7 @@ public final class TopologyCommands implements Family {
             }
             force = true;
         }
-        if (state.slots().isMaster() && !(force && state.is(ServingState.FOLLOWER))) {
+        if (state.slots().isMaster() && !(force && state.is(ServingState.REPLICA))) {
             throw CommandException.error("You should send CLUSTER FAILOVER to a replica");
         }
         boolean isForced = force;

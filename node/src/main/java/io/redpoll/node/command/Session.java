@@ -478,14 +478,14 @@ public final class Session {
 
     /// Notes that the next reply may depend on data. Called on the session's event loop.
     ///
-    /// If several replies are sent together, the value for the first one that was made as the leader is kept. A
+    /// If several replies are sent together, the value for the first one that was made as the master is kept. A
     /// value that was noted before a command blocked is overwritten, because no reply depends on it.
     ///
-    /// @param leadership this node's leadership number when the data was read; 0 if it was not the leader;
+    /// @param masterPeriod this node's master period when the data was read; 0 if it was not the master;
     ///     [#NOTHING_SEEN] has no effect
-    public void sawData(long leadership) {
-        if (leadership != NOTHING_SEEN && (dataSeenIn <= 0 || reply.size() == 0)) {
-            dataSeenIn = leadership;
+    public void sawData(long masterPeriod) {
+        if (masterPeriod != NOTHING_SEEN && (dataSeenIn <= 0 || reply.size() == 0)) {
+            dataSeenIn = masterPeriod;
         }
     }
 
@@ -506,7 +506,7 @@ public final class Session {
         return had;
     }
 
-    /// Returns the leadership number that [#sawData(long)] noted for the reply to be sent, and resets it;
+    /// Returns the master period that [#sawData(long)] noted for the reply to be sent, and resets it;
     /// [#NOTHING_SEEN] if the reply does not depend on data.
     public long takeDataSeen() {
         long seenIn = dataSeenIn;

@@ -17,8 +17,8 @@ import java.nio.file.Path;
 ///     refuses to start
 /// @param verify `aof-verify`: whether files are loaded that were edited
 /// @param timestamps `aof-timestamp-enabled`: whether the file contains the time of its commands
-/// @param backlogBytes `repl-backlog-size`: how much is kept in memory for followers that reconnect
-/// @param followerLagBytesMax `client-output-buffer-limit replica`, the hard limit: a follower further behind than
+/// @param backlogBytes `repl-backlog-size`: how much is kept in memory for replicas that reconnect
+/// @param replicaLagBytesMax `client-output-buffer-limit replica`, the hard limit: a replica further behind than
 ///     this loses its place and needs a full resynchronization; 0 for no limit
 @SuppressWarnings("InvalidParam") // the similar words are directives
 public record JournalConfig(
@@ -34,7 +34,7 @@ public record JournalConfig(
         Verify verify,
         boolean timestamps,
         long backlogBytes,
-        long followerLagBytesMax) {
+        long replicaLagBytesMax) {
 
     /// When written bytes are flushed to disk.
     public enum Fsync {
@@ -57,7 +57,7 @@ public record JournalConfig(
     public JournalConfig {
         requireName("appenddirname", appendDirectory);
         requireName("appendfilename", appendFile);
-        if (rewritePercentage < 0 || rewriteMinBytes < 0 || backlogBytes < 0 || followerLagBytesMax < 0) {
+        if (rewritePercentage < 0 || rewriteMinBytes < 0 || backlogBytes < 0 || replicaLagBytesMax < 0) {
             throw new IllegalArgumentException("sizes of the append-only file must not be negative");
         }
     }
@@ -106,7 +106,7 @@ public record JournalConfig(
                 verify,
                 timestamps,
                 backlogBytes,
-                followerLagBytesMax);
+                replicaLagBytesMax);
     }
 
     /// Where the files of the log are.

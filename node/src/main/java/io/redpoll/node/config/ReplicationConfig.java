@@ -3,7 +3,7 @@ package io.redpoll.node.config;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Settings of leaders and followers.
+/// Settings of masters and replicas.
 ///
 /// @param master `replicaof`: the master to follow; empty for none
 /// @param masterUser `masteruser`: empty for the default user
@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 ///     In a cluster, `cluster-replica-no-failover yes` makes it 0
 /// @param validityFactor `cluster-replica-validity-factor`: for how many timeouts the link may have been down if the
 ///     replica is to replace its master; 0 for no limit
-/// @param servesStaleData `replica-serve-stale-data`: whether a replica answers while it has no link to its leader
+/// @param servesStaleData `replica-serve-stale-data`: whether a replica answers while it has no link to its master
 /// @param onDataLoss `replica-on-master-data-loss`, our own directive
 /// @param isAnnounced `replica-announced`: whether sentinels tell clients about this replica
 /// @param announceHost `replica-announce-ip`: empty to use the address of the connection

@@ -13,7 +13,7 @@ import java.util.List;
 
 /// Compares the epoch tables of two journals, and converts epoch tables to and from protobuf messages.
 public final class EpochTables {
-    /// Suffix of the coordinator's name if the leader was restarted from an RDB file or an old append-only file:
+    /// Suffix of the coordinator's name if the master was restarted from an RDB file or an old append-only file:
     /// minutes or hours of its former journal may be missing, not just the writes that were not on disk yet.
     public static final String FROM_SNAPSHOT = "/rdb";
 
@@ -21,7 +21,7 @@ public final class EpochTables {
 
     private EpochTables() {}
 
-    /// Whether the history has an epoch that a leader began at this position after restarting from an old file.
+    /// Whether the history has an epoch that a master began at this position after restarting from an old file.
     public static boolean isFromSnapshot(EpochTable history, long position) {
         return history.starts().stream()
                 .anyMatch(start ->
@@ -37,7 +37,7 @@ public final class EpochTables {
     /// The shard of a cluster in which the last epoch began, unless that is `shard`; otherwise empty. In a cluster,
     /// the name of an epoch's coordinator ends with `/` and the shard's id.
     public static String otherShard(EpochTable history, String shard) {
-        var coordinator = LeaderCheck.coordinatorOf(history);
+        var coordinator = MasterCheck.coordinatorOf(history);
         return coordinator.matches(".*/" + SHARD_ID) && !coordinator.endsWith("/" + shard)
                 ? coordinator.substring(coordinator.lastIndexOf('/') + 1)
                 : "";
@@ -73,13 +73,13 @@ public final class EpochTables {
         return position.build();
     }
 
-    /// The position up to which a follower's journal is the same as the leader's.
+    /// The position up to which a replica's journal is the same as the master's.
     ///
-    /// @param end the end of the leader's journal, or its end when it was last used
+    /// @param end the end of the master's journal, or its end when it was last used
     /// @return -1 if the journals have no common epoch
-    public static long commonOffset(EpochTable leader, long end, Hello follower) {
+    public static long commonOffset(EpochTable master, long end, Hello replica) {
         try {
-            return leader.commonOffset(end, fromWire(follower.getHistoryList()), follower.getOffset());
+            return master.commonOffset(end, fromWire(replica.getHistoryList()), replica.getOffset());
         } catch (IllegalArgumentException disordered) {
             return -1;
         }

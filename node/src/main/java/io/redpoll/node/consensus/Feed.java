@@ -10,14 +10,14 @@ import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.Refusal;
 import io.redpoll.proto.rpc.SnapshotChunk;
 import io.redpoll.proto.rpc.Welcome;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The leader's side of one follower's stream, as a state machine: decides where the follower starts, and which
+/// The master's side of one replica's stream, as a state machine: decides where the replica starts, and which
 /// message it gets next.
 ///
 /// The caller first tries [#resume()], or else sends a snapshot. Then it calls [#sendDue()] and [#sleep()] whenever
@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
 public final class Feed implements Quorum.Member {
     private static final int BATCH_BYTES = 128 << 10;
 
-    /// The rest of the leader.
+    /// The rest of the master.
     public interface Node {
         long keys();
 
         /// The bytes of memory that the data takes.
         long usedMemory();
 
-        /// The oldest position from which a follower may continue.
+        /// The oldest position from which a replica may continue.
         long resumableFrom();
 
         /// The source of this node's journal; null while it is a replica that has lost its master.
@@ -41,22 +41,22 @@ public final class Feed implements Quorum.Member {
         ReplicationChain upstream();
     }
 
-    /// The connection to the follower.
+    /// The connection to the replica.
     public interface Transport {
         /// Whether its buffer has room for another message. When it has room again, it wakes itself.
         boolean isReady();
 
         /// Sends a message, whose bytes are valid only during this call.
-        void send(LeaderMessage message);
+        void send(MasterMessage message);
 
         /// Arranges a call of [#sendDue()]. Called by any thread; must not block.
         void wake();
     }
 
-    /// The epoch and the leader for which the feed works.
+    /// The epoch and the master for which the feed works.
     ///
     /// @param replacedShardId see [NodeIdentity#replacedShardId()]
-    public record Term(Leader leader, String shardId, String replacedShardId, ReplicationChain upstream) {}
+    public record Term(Master master, String shardId, String replacedShardId, ReplicationChain upstream) {}
 
     /// The size and the frequency of messages.
     ///
@@ -72,7 +72,7 @@ public final class Feed implements Quorum.Member {
     private final Hello hello;
     private final Limits limits;
     private final MonotonicClock clock;
-    private final FollowerProgress progress;
+    private final ReplicaProgress progress;
     private final Runnable wake;
 
     private volatile boolean isSynchronized;
@@ -102,7 +102,7 @@ public final class Feed implements Quorum.Member {
         this.clock = clock;
         this.wake = transport::wake;
         this.sentAtNs = clock.nowNs();
-        this.progress = new FollowerProgress(sentAtNs);
+        this.progress = new ReplicaProgress(sentAtNs);
     }
 
     @Override
@@ -116,7 +116,7 @@ public final class Feed implements Quorum.Member {
     }
 
     @Override
-    public FollowerProgress progress() {
+    public ReplicaProgress progress() {
         return progress;
     }
 
@@ -145,7 +145,7 @@ public final class Feed implements Quorum.Member {
         transport.wake();
     }
 
-    /// Accepts a follower that can continue the journal: it has the same history, and the following bytes are still
+    /// Accepts a replica that can continue the journal: it has the same history, and the following bytes are still
     /// in memory.
     ///
     /// @return the position from which it continues; negative if it needs a snapshot
@@ -157,7 +157,7 @@ public final class Feed implements Quorum.Member {
         }
         progress.goesOnFrom(common);
         if (common < hello.getOffset()) {
-            end("the follower must save and remove what it has after " + common);
+            end("the replica must save and remove what it has after " + common);
         }
         isSynchronized = true;
         send(welcome(journal.epochs()).setCommonOffset(common).setStartOffset(common));
@@ -170,7 +170,7 @@ public final class Feed implements Quorum.Member {
         reader = journal.reader(journal.end());
     }
 
-    /// Announces the snapshot to the follower, or ends the feed if the journal was reset meanwhile.
+    /// Announces the snapshot to the replica, or ends the feed if the journal was reset meanwhile.
     ///
     /// @return the position of the snapshot
     public long beginSnapshot() {
@@ -204,13 +204,13 @@ public final class Feed implements Quorum.Member {
 
     private Welcome.Builder welcome(EpochTable history) {
         return Welcome.newBuilder()
-                .setLeaderId(term.leader().id())
+                .setMasterId(term.master().id())
                 .setShardId(term.shardId())
                 .setReplacedShardId(term.replacedShardId())
                 .setEpoch(term.upstream().epoch())
                 .addAllUpstream(term.upstream().nodes())
-                .setHost(term.leader().host())
-                .setPort(term.leader().port())
+                .setHost(term.master().host())
+                .setPort(term.master().port())
                 .setKeys(node.keys())
                 .setMemoryBytes(node.usedMemory())
                 .addAllHistory(EpochTables.toWire(history));
@@ -259,8 +259,8 @@ public final class Feed implements Quorum.Member {
         return !transport.isReady() || (sentBytes == from.length() && from.sleep(wake));
     }
 
-    /// Asks the follower to confirm that it still follows, if nothing was sent for a while or a reply waits for that.
-    /// Sends nothing if this node is a replica that has lost its own master.
+    /// Asks the replica to confirm that it still follows, if nothing was sent for a while or a reply waits for
+    /// that. Sends nothing if this node is a replica that has lost its own master.
     public void sendHeartbeatIfDue() {
         if ((untilHeartbeatNs() <= 0 || progress.isConfirmationDue()) && node.upstream() != null) {
             send(Frames.newBuilder().setOffset(reader == null ? 0 : reader.end()));
@@ -283,18 +283,18 @@ public final class Feed implements Quorum.Member {
                 .setEpoch(term.upstream().epoch())
                 .setSentAtNs(nowNs)
                 .setLeaseMs(quorum.leaseMs());
-        send(LeaderMessage.newBuilder().setFrames(frames), nowNs);
+        send(MasterMessage.newBuilder().setFrames(frames), nowNs);
     }
 
     private void send(Welcome.Builder welcome) {
-        send(LeaderMessage.newBuilder().setWelcome(welcome), clock.nowNs());
+        send(MasterMessage.newBuilder().setWelcome(welcome), clock.nowNs());
     }
 
     private void send(SnapshotChunk.Builder chunk) {
-        send(LeaderMessage.newBuilder().setSnapshot(chunk), clock.nowNs());
+        send(MasterMessage.newBuilder().setSnapshot(chunk), clock.nowNs());
     }
 
-    private void send(LeaderMessage.Builder message, long nowNs) {
+    private void send(MasterMessage.Builder message, long nowNs) {
         sentAtNs = nowNs;
         transport.send(message.build());
     }
@@ -306,21 +306,21 @@ public final class Feed implements Quorum.Member {
             return true;
         }
         if (reader != null && reader.isLost()) {
-            end("the follower is too far behind");
+            end("the replica is too far behind");
         } else if (current != null && !current.equals(term.upstream())) {
-            // Disconnect, so that the follower learns the address of its new master. As in Redis, it resumes from its
-            // position if it can.
+            // Disconnect, so that the replica learns the address of its new master. As in Redis, it resumes from
+            // its position if it can.
             end("it has another master now, or none");
         }
         return endReason != null;
     }
 
-    /// Releases the journal, and returns the last message for the follower.
-    public LeaderMessage close() {
+    /// Releases the journal, and returns the last message for the replica.
+    public MasterMessage close() {
         if (reader != null) {
             reader.close();
         }
-        return LeaderMessage.newBuilder()
+        return MasterMessage.newBuilder()
                 .setRefusal(Refusal.newBuilder()
                         .setPromisedEpoch(term.upstream().epoch())
                         .setReason(String.valueOf(endReason)))

@@ -28,8 +28,8 @@ final class HeldReplies {
     private final Queue<Held> waiting = new PriorityQueue<>(
             Comparator.<Held>comparingLong(held -> held.reply.position).thenComparingLong(held -> held.reply.madeAtNs));
 
-    /// The number of the last leadership (period as leader) that has ended. Its replies must not be sent any more.
-    private volatile long endedLeadership;
+    /// The number of the last period as master that has ended. Its replies must not be sent any more.
+    private volatile long endedMasterPeriod;
 
     /// How many replies were cancelled since the queue was last purged. Guarded by the queue.
     private int cancelledCount;
@@ -38,10 +38,10 @@ final class HeldReplies {
         this.rule = rule;
     }
 
-    /// @param leadership the number of the period as leader in which the reply was made; [Long#MAX_VALUE] if the reply
-    ///     stays valid after that period
-    ReplyGate.Condition reply(long leadership, long position, long madeAtNs) {
-        return new Reply(leadership, position, madeAtNs);
+    /// @param masterPeriod the number of the period as master in which the reply was made; [Long#MAX_VALUE] if the
+    ///     reply stays valid after that period
+    ReplyGate.Condition reply(long masterPeriod, long position, long madeAtNs) {
+        return new Reply(masterPeriod, position, madeAtNs);
     }
 
     /// Sends the replies that have become safe.
@@ -56,12 +56,12 @@ final class HeldReplies {
         safe.forEach(held -> held.task.run());
     }
 
-    /// Drops all waiting replies of a leadership, and later ones, because the leadership has ended and they can
+    /// Drops all waiting replies of a period as master, and later ones, because the period has ended and they can
     /// never become safe.
-    void loseAll(long leadership) {
+    void loseAll(long masterPeriod) {
         List<Held> lost;
         synchronized (waiting) {
-            endedLeadership = leadership;
+            endedMasterPeriod = masterPeriod;
             lost = List.copyOf(waiting);
             waiting.clear();
         }
@@ -75,7 +75,7 @@ final class HeldReplies {
     }
 
     private final class Reply implements ReplyGate.Condition {
-        private final long leadership;
+        private final long masterPeriod;
         private final long position;
         private final long madeAtNs;
 
@@ -84,15 +84,15 @@ final class HeldReplies {
 
         private boolean isCancelled;
 
-        Reply(long leadership, long position, long madeAtNs) {
-            this.leadership = leadership;
+        Reply(long masterPeriod, long position, long madeAtNs) {
+            this.masterPeriod = masterPeriod;
             this.position = position;
             this.madeAtNs = madeAtNs;
         }
 
         @Override
         public boolean isMet() {
-            if (!wasMet && leadership > endedLeadership && rule.isSafe(position, madeAtNs)) {
+            if (!wasMet && masterPeriod > endedMasterPeriod && rule.isSafe(position, madeAtNs)) {
                 wasMet = true;
             }
             return wasMet;
@@ -115,7 +115,7 @@ final class HeldReplies {
         public void whenMet(Runnable task, Runnable onLoss) {
             boolean isLost;
             synchronized (waiting) {
-                isLost = !wasMet && leadership <= endedLeadership;
+                isLost = !wasMet && masterPeriod <= endedMasterPeriod;
                 if (!isLost && !isCancelled) {
                     waiting.add(new Held(this, task, onLoss));
                 }

@@ -67,8 +67,8 @@ public final class JournalGate implements ReplyGate {
         return position <= journal.file().durable() || !isHolding() || position > journal.end();
     }
 
-    /// Drops all held replies. Called when this node is not the leader any more, because the next leader may lack the
-    /// writes on which they depend.
+    /// Drops all held replies. Called when this node is not the master any more, because the next master may lack
+    /// the writes on which they depend.
     void loseAll() {
         held.loseAll(0);
         unreserved.loseAll(0);

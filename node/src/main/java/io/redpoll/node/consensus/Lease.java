@@ -3,12 +3,12 @@ package io.redpoll.node.consensus;
 import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 
-/// A follower's promise to accept no other leader before a certain time. Until then, the leader that it follows
+/// A replica's promise to accept no other master before a certain time. Until then, the master that it follows
 /// can answer reads without asking it (`strict-reads lease`).
 ///
-/// It also knows when this node last renewed the [WriteLease] of a leader, which each acknowledgement does.
+/// It also knows when this node last renewed the [WriteLease] of a master, which each acknowledgement does.
 ///
-/// Renewed by the thread that receives the leader's messages. Any thread may read it.
+/// Renewed by the thread that receives the master's messages. Any thread may read it.
 public final class Lease {
     /// The longest lease. It delays a failover by up to this time.
     public static final int MS = 100;
@@ -24,20 +24,20 @@ public final class Lease {
         this.lastMessageAtNs = clock.nowNs();
     }
 
-    /// Called before a message of the leader is acknowledged.
+    /// Called before a message of the master is acknowledged.
     public void received(long heardAtNs) {
         lastMessageAtNs = heardAtNs;
     }
 
-    /// The time since the last message of a leader, or since the start.
+    /// The time since the last message of a master, or since the start.
     public long silenceMs() {
         return TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - lastMessageAtNs);
     }
 
-    /// Extends the lease at the leader's request.
+    /// Extends the lease at the master's request.
     ///
-    /// @param heardAtNs when the leader's message arrived
-    /// @param milliseconds the duration that the leader asks for
+    /// @param heardAtNs when the master's message arrived
+    /// @param milliseconds the duration that the master asks for
     public void renew(long heardAtNs, int milliseconds) {
         long untilNs = heardAtNs + TimeUnit.MILLISECONDS.toNanos(Math.min(milliseconds, MS));
         if (untilNs - endNs > 0) {
@@ -45,7 +45,7 @@ public final class Lease {
         }
     }
 
-    /// Waits until the lease has expired. Until then, a leader that does not know of a new epoch may still answer
+    /// Waits until the lease has expired. Until then, a master that does not know of a new epoch may still answer
     /// reads.
     void awaitEnd() {
         for (long leftNs = endNs - clock.nowNs(); leftNs > 0; leftNs = endNs - clock.nowNs()) {

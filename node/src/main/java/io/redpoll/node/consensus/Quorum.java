@@ -7,10 +7,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/// The followers of a leader, and what the voters among them have acknowledged. Strict replication counts only
-/// voters: followers that take part in elections. Safe for any thread.
+/// The replicas of a master, and what the voters among them have acknowledged. Strict replication counts only
+/// voters: replicas that take part in elections. Safe for any thread.
 public final class Quorum {
-    /// After a client has waited for acknowledgements, followers send them at once for this long.
+    /// After a client has waited for acknowledgements, replicas send them at once for this long.
     private static final long PROMPT_ACKS_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// A node that follows this one.
@@ -20,12 +20,12 @@ public final class Quorum {
         /// Whether it is connected and has completed its full resynchronization, if it needed one.
         boolean isOnline();
 
-        FollowerProgress progress();
+        ReplicaProgress progress();
 
-        /// Asks the follower to answer a message that is sent after this time. Never blocks.
+        /// Asks the replica to answer a message that is sent after this time. Never blocks.
         void confirm(long atNs);
 
-        /// Disconnects the follower. It stops counting as online at once.
+        /// Disconnects the replica. It stops counting as online at once.
         void end(String reason);
     }
 
@@ -37,11 +37,11 @@ public final class Quorum {
     /// When a client last began to wait for acknowledgements.
     private volatile long awaitedAtNs;
 
-    /// Adds a follower. If it has reconnected, the new connection replaces the old one.
+    /// Adds a replica. If it has reconnected, the new connection replaces the old one.
     public void add(Member member) {
         for (var other : members) {
             if (other.nodeId().equals(member.nodeId())) {
-                other.end("the follower has connected again");
+                other.end("the replica has connected again");
             }
         }
         members.add(member);
@@ -75,8 +75,8 @@ public final class Quorum {
         return count;
     }
 
-    /// The IDs of the followers, voters or not, that have the journal up to a position, and have said so in answer to
-    /// a message that was sent at `atNs` or later. The follower may have deleted its data since an older one.
+    /// The IDs of the replicas, voters or not, that have the journal up to a position, and have said so in answer
+    /// to a message that was sent at `atNs` or later. The replica may have deleted its data since an older one.
     List<String> holdersSince(long atNs, long position, Durability durability) {
         return members.stream()
                 .filter(member -> member.isOnline()
@@ -91,8 +91,8 @@ public final class Quorum {
         return answering(sinceNs, config, this::isVoter);
     }
 
-    /// Like [#answeringVoters], but includes the followers that are not voters yet.
-    public int answeringFollowers(long sinceNs, StrictConfig config) {
+    /// Like [#answeringVoters], but includes the replicas that are not voters yet.
+    public int answeringReplicas(long sinceNs, StrictConfig config) {
         return answering(sinceNs, config, Member::isOnline);
     }
 
@@ -123,7 +123,7 @@ public final class Quorum {
         }
     }
 
-    /// The lease that is requested from followers, in milliseconds; 0 for none.
+    /// The lease that is requested from replicas, in milliseconds; 0 for none.
     public int leaseMs() {
         return leaseMs;
     }
@@ -132,7 +132,7 @@ public final class Quorum {
         leaseMs = milliseconds;
     }
 
-    /// Makes the followers acknowledge what they have, and their next messages, at once.
+    /// Makes the replicas acknowledge what they have, and their next messages, at once.
     public void askForAcknowledgements(long nowNs) {
         boolean wasAwaited = needsPromptAcks(nowNs);
         awaitedAtNs = nowNs;
@@ -141,7 +141,7 @@ public final class Quorum {
         }
     }
 
-    /// Whether replies wait for the followers, which must then acknowledge each message at once.
+    /// Whether replies wait for the replicas, which must then acknowledge each message at once.
     boolean needsPromptAcks(long nowNs) {
         return isStrict || Math.abs(nowNs - awaitedAtNs) < PROMPT_ACKS_NS;
     }

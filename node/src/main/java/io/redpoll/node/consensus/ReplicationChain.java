@@ -2,9 +2,9 @@ package io.redpoll.node.consensus;
 
 import java.util.List;
 
-/// The master whose journal a node passes on to its own followers, and the nodes in between.
+/// The master whose journal a node passes on to its own replicas, and the nodes in between.
 ///
-/// @param epoch the epoch in which the master leads
+/// @param epoch the epoch of the master
 /// @param nodes the ids of the nodes through which the journal reaches this node, starting with the master;
 ///     empty on the master
 public record ReplicationChain(long epoch, List<String> nodes) {}

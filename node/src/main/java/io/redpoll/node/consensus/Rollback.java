@@ -5,8 +5,9 @@ import java.io.IOException;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Removes the writes that a new leader never received from the append-only file, and saves them in a separate file.
-record Rollback(Follower.Node node, Journal journal, Leader leader) {
+/// Removes the writes that a new master never received from the append-only file, and saves them in a separate
+/// file.
+record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
     private static final Logger LOG = Logger.getLogger(Rollback.class.getName());
 
     /// Removes the writes after a position.
@@ -24,7 +25,7 @@ record Rollback(Follower.Node node, Journal journal, Leader leader) {
             LOG.log(
                     Level.WARNING,
                     "This node has no replication history in common with {0}: a full resynchronization replaces its data",
-                    leader);
+                    master);
             return true;
         }
         if (!isUnusable && node.cutTo(common)) {
@@ -34,7 +35,7 @@ record Rollback(Follower.Node node, Journal journal, Leader leader) {
                 Level.WARNING,
                 "{0} bytes of writes after position {1} never reached the new master, {2}, and are lost: no file keeps"
                         + " them, and the next full resynchronization removes them",
-                new Object[] {Long.toString(end - common), Long.toString(common), leader});
+                new Object[] {Long.toString(end - common), Long.toString(common), master});
         if (!isUnusable) {
             node.countLost(end - common);
         }

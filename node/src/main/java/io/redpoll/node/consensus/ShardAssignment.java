@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Applies the cluster map to this node: its shard, and the master that it follows.
 ///
-/// A node does not become the leader just because the map names it as a master. Used under the same lock as
+/// A node does not become the master just because the map names it as a master. Used under the same lock as
 /// [ShardRole].
 public final class ShardAssignment {
     private static final Logger LOG = Logger.getLogger(ShardAssignment.class.getName());
@@ -19,7 +19,7 @@ public final class ShardAssignment {
     private final ShardRole role;
     private final ShardRole.Node node;
     private final NodeIdentity identity;
-    private final Leader self;
+    private final Master self;
 
     /// Whether this node is configured for a cluster, but is missing from the cluster map.
     private boolean isUnknown;
@@ -60,10 +60,10 @@ public final class ShardAssignment {
         role.joinIfNew(shard.getId());
         var master = map.master(shard);
         if (master == null || master.getId().equals(identity.nodeId())) {
-            leadAlone(map);
+            becomeMasterIfAlone(map);
             return;
         }
-        var target = Leader.node(master.getId(), master.getHost(), master.getPeerPort());
+        var target = Master.node(master.getId(), master.getHost(), master.getPeerPort());
         if (role.isOfOtherShard(shard.getId()) && hasCopyOf(map.shard(identity.shardId()))) {
             node.follow(target.replacing());
             return;
@@ -78,25 +78,25 @@ public final class ShardAssignment {
         }
     }
 
-    /// Makes this node the leader without an election, if it has all slots and has never met another node.
-    private void leadAlone(SlotMap map) throws IOException {
-        if (map.version() == 0 && map.assignedSlots() == HashSlot.COUNT && !role.isLeading()) {
-            role.lead(role.nextEpoch(), EpochTables.withShard(role.ownCoordinator(), identity.shardId()));
+    /// Makes this node the master without an election, if it has all slots and has never met another node.
+    private void becomeMasterIfAlone(SlotMap map) throws IOException {
+        if (map.version() == 0 && map.assignedSlots() == HashSlot.COUNT && !role.isMaster()) {
+            role.becomeMaster(role.nextEpoch(), EpochTables.withShard(role.ownCoordinator(), identity.shardId()));
         }
     }
 
     /// Whether the shard was created for this node, so that the keys here are its only data. The sentinels may
-    /// already have taken over the epoch in which this node leads.
+    /// already have taken over the epoch in which this node is the master.
     private boolean isFirstMasterOf(ShardEntry shard) {
-        return shard.getMaster().equals(identity.nodeId()) && (shard.getEpoch() == 0 || role.isLeading());
+        return shard.getMaster().equals(identity.nodeId()) && (shard.getEpoch() == 0 || role.isMaster());
     }
 
     /// Moves this node to another shard if it has no data, or is that shard's first master. The journal belongs
-    /// to the former shard until this node leads or has the new leader's data. Until then, this node does not
-    /// count as caught up, even after a restart.
+    /// to the former shard until this node is the master or has the new master's data. Until then, this node does
+    /// not count as caught up, even after a restart.
     private void changeShard(ShardEntry next) throws IOException {
         boolean keepsKeys = isFirstMasterOf(next);
-        if (role.isLeading()) {
+        if (role.isMaster()) {
             role.stepDown("the cluster map has this node in " + next.getName());
         }
         node.stopFollowing();
@@ -109,12 +109,12 @@ public final class ShardAssignment {
     /// Whether this node was a replica in a shard that has a master. If so, its data is only a copy and may be replaced
     /// by that of another shard. If the former shard is not in the map, the data here may be the last copy.
     private boolean hasCopyOf(@Nullable ShardEntry former) {
-        return !role.isLeading() && former != null && former.getEpoch() > 0;
+        return !role.isMaster() && former != null && former.getEpoch() > 0;
     }
 
-    /// Whether the map does not tell who leads this node's shard: either it names this node, which is not leading, or
-    /// it is older than an epoch that this node has promised.
-    public boolean isLeaderUnknown(SlotMap map) {
+    /// Whether the map does not tell who is the master of this node's shard: either it names this node, which is
+    /// not the master, or it is older than an epoch that this node has promised.
+    public boolean isMasterUnknown(SlotMap map) {
         var shard = map.shardOfNode(identity.nodeId());
         if (shard == null) {
             return false;

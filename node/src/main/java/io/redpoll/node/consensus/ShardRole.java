@@ -21,23 +21,24 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Tracks whether a node leads its shard and in which epoch, and answers the sentinels' requests to change that.
+/// Tracks whether a node is the master of its shard and in which epoch, and answers the sentinels' requests to
+/// change that.
 ///
 /// The rules, from docs/replication.md:
 ///
-/// - An epoch has one leader. It is appointed by the coordinator to which the nodes promised the epoch.
+/// - An epoch has one master. It is appointed by the coordinator to which the nodes promised the epoch.
 /// - A node that has promised an epoch refuses all requests of older epochs.
 /// - A promise is on disk before the reply is sent.
 ///
 /// The replication thread does not hold the caller's lock. Until it has stopped, it may accept a master and so change
 /// the shard, the promise and the journal. A request is therefore checked again after the node has stopped following.
 ///
-/// Changes are made one at a time: the caller holds a lock. Any thread may ask whether the node leads.
+/// Changes are made one at a time: the caller holds a lock. Any thread may ask whether the node is the master.
 public final class ShardRole {
     private static final Logger LOG = Logger.getLogger(ShardRole.class.getName());
     private static final int SHARD_ID_BYTES = 20;
 
-    /// The reason why a node does not become the leader during its shutdown.
+    /// The reason why a node does not become the master during its shutdown.
     public static final String ENDING = "this node is shutting down";
 
     /// The rest of the node: the state that the rules need, and the actions to take when the role changes.
@@ -55,20 +56,21 @@ public final class ShardRole {
 
         void caughtUp(boolean is);
 
-        /// Holds back the commands of clients, because the leader is unknown.
+        /// Holds back the commands of clients, because the master is unknown.
         void holdCommands();
 
-        /// Called after an epoch was promised. Commands continue to wait unless the leader is known.
+        /// Called after an epoch was promised. Commands continue to wait unless the master is known.
         void promised();
 
-        /// Waits until all writes in progress have ended. No new write begins, because the node no longer leads.
+        /// Waits until all writes in progress have ended. No new write begins, because the node is no longer the
+        /// master.
         void awaitWrites();
 
-        /// Called when this node has stopped leading: ends the followers' streams, drops held replies, and unblocks
+        /// Called when this node has stepped down: ends the replicas' streams, drops held replies, and unblocks
         /// blocked clients.
         ///
-        /// @param leadership the number of the period as leader that has ended
-        void leadershipEnded(long leadership, String reason);
+        /// @param masterPeriod the number of the period as master that has ended
+        void masterPeriodEnded(long masterPeriod, String reason);
 
         /// Called when a coordinator has chosen this node, before it begins the epoch.
         void elected();
@@ -84,19 +86,19 @@ public final class ShardRole {
         /// Called when the first record of the epoch is in the journal. No client is served yet.
         void epochBegan();
 
-        /// Called when the node begins to serve clients as the leader.
-        void leads();
+        /// Called when the node begins to serve clients as the master.
+        void becameMaster();
 
-        /// Stops following. When this returns, no more records of the leader are applied.
+        /// Stops following. When this returns, no more records of the master are applied.
         void stopFollowing();
 
-        /// Follows a leader, whatever the node did before.
-        void follow(Leader leader) throws IOException;
+        /// Follows a master, whatever the node did before.
+        void follow(Master master) throws IOException;
     }
 
     private final Node node;
     private final NodeIdentity identity;
-    private final Leader self;
+    private final Master self;
     private final Journal journal;
     private final ServingState state;
     private final StrictAgreement agreement;
@@ -106,16 +108,16 @@ public final class ShardRole {
     /// Distinguishes this process from an earlier one with the same directory.
     private final long incarnation;
 
-    private volatile boolean leading;
-    private volatile long ledEpoch;
-    private long leaderships;
+    private volatile boolean isMaster;
+    private volatile long masterEpoch;
+    private long masterPeriods;
 
     /// @param self the id and address under which other nodes would follow this node
-    /// @param lease the lease that this node grants to its leader
+    /// @param lease the lease that this node grants to its master
     public ShardRole(
             Node node,
             NodeIdentity identity,
-            Leader self,
+            Master self,
             Journal journal,
             ServingState state,
             StrictAgreement agreement,
@@ -130,7 +132,7 @@ public final class ShardRole {
         this.lease = lease;
         this.random = random;
         this.incarnation = random.nextLong();
-        state.restrict(ServingState.FOLLOWER);
+        state.restrict(ServingState.REPLICA);
     }
 
     NodeIdentity identity() {
@@ -138,26 +140,26 @@ public final class ShardRole {
     }
 
     /// The id and address under which other nodes would follow this node.
-    Leader self() {
+    Master self() {
         return self;
     }
 
-    public boolean isLeading() {
-        return leading;
+    public boolean isMaster() {
+        return isMaster;
     }
 
-    public boolean isLeading(long epoch) {
-        return leading && ledEpoch == epoch;
+    public boolean isMaster(long epoch) {
+        return isMaster && masterEpoch == epoch;
     }
 
-    /// The last epoch that this node led; 0 for none.
-    public long ledEpoch() {
-        return ledEpoch;
+    /// The last epoch in which this node was the master; 0 for none.
+    public long masterEpoch() {
+        return masterEpoch;
     }
 
-    /// Remembers an epoch that this node led before it was restarted.
-    public void hasLed(long epoch) {
-        ledEpoch = epoch;
+    /// Remembers an epoch in which this node was the master before it was restarted.
+    public void restoreMasterEpoch(long epoch) {
+        masterEpoch = epoch;
     }
 
     /// The former shard in a cluster whose journal this node still has; empty if there is none. That is also so after
@@ -172,7 +174,7 @@ public final class ShardRole {
     }
 
     /// The name of this node as the coordinator of an epoch. The name is different after each start: after a crash,
-    /// the journal on disk may be shorter than what followers have received, and followers must not mistake new
+    /// the journal on disk may be shorter than what replicas have received, and replicas must not mistake new
     /// records at those positions for the old ones.
     public String ownCoordinator() {
         return identity.nodeId() + "/" + Long.toHexString(random.nextLong());
@@ -184,7 +186,7 @@ public final class ShardRole {
         var refusal = refusePromise(request);
         if (refusal == null && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
             node.holdCommands();
-            if (leading) {
+            if (isMaster) {
                 stepDown("epoch " + request.getEpoch() + " was promised");
             }
             node.stopFollowing();
@@ -248,15 +250,15 @@ public final class ShardRole {
         }
     }
 
-    /// Makes this node the leader, if it has promised the epoch to the requesting coordinator and its data has not
+    /// Makes this node the master, if it has promised the epoch to the requesting coordinator and its data has not
     /// changed since that promise.
-    public LeadReply lead(LeadRequest request) throws IOException {
-        var refusal = refuseLead(request);
-        if (refusal == null && !isLeading(request.getEpoch())) {
+    public LeadReply becomeMaster(LeadRequest request) throws IOException {
+        var refusal = refusePromotion(request);
+        if (refusal == null && !isMaster(request.getEpoch())) {
             node.stopFollowing();
-            refusal = refuseLead(request);
+            refusal = refusePromotion(request);
         }
-        if (refusal == null && !isLeading(request.getEpoch())) {
+        if (refusal == null && !isMaster(request.getEpoch())) {
             agreement.obey(AgreeRequest.newBuilder()
                     .setStrictReplicas(request.getStrictReplicas())
                     .addAllNodes(request.getNodesList())
@@ -266,20 +268,20 @@ public final class ShardRole {
             begin(request.getEpoch(), request.getCoordinator());
         }
         return LeadReply.newBuilder()
-                .setLeading(refusal == null)
+                .setPromoted(refusal == null)
                 .setReason(refusal == null ? "" : refusal)
                 .setPosition(EpochTables.position(journal))
                 .build();
     }
 
-    private @Nullable String refuseLead(LeadRequest request) {
+    private @Nullable String refusePromotion(LeadRequest request) {
         if (isOfOtherShard(request.getShardId())) {
             return "this node is of shard " + identity.shardId();
         }
         if (!isPromisedTo(request.getEpoch(), request.getCoordinator())) {
             return "epoch " + identity.promisedEpoch() + " is promised to " + identity.coordinator();
         }
-        if (isLeading(request.getEpoch())) {
+        if (isMaster(request.getEpoch())) {
             return null;
         }
         if (journal.epochs().epoch() >= request.getEpoch()) {
@@ -300,8 +302,9 @@ public final class ShardRole {
         return state.is(ServingState.ENDING) ? ENDING : null;
     }
 
-    /// Begins to lead in an epoch. Either this node must have promised the epoch, or no other node can know of it.
-    public void lead(long epoch, String coordinator) throws IOException {
+    /// Becomes the master in an epoch. Either this node must have promised the epoch, or no other node can know of
+    /// it.
+    public void becomeMaster(long epoch, String coordinator) throws IOException {
         agreement.obey(AgreeRequest.getDefaultInstance());
         begin(epoch, coordinator);
     }
@@ -318,68 +321,72 @@ public final class ShardRole {
         // No other thread writes, because the restriction is still set.
         node.betweenSnapshots(() -> journal.begin(epoch, coordinator));
         node.epochBegan();
-        ledEpoch = epoch;
+        masterEpoch = epoch;
         node.caughtUp(true);
-        if (!leading) {
-            state.leadership(++leaderships);
+        if (!isMaster) {
+            state.masterPeriod(++masterPeriods);
         }
-        leading = true;
-        state.lift(ServingState.FOLLOWER | ServingState.STALE);
-        node.leads();
-        LOG.log(Level.INFO, "MASTER MODE enabled: leading in epoch {0} from position {1}", new Object[] {
+        isMaster = true;
+        state.lift(ServingState.REPLICA | ServingState.STALE);
+        node.becameMaster();
+        LOG.log(Level.INFO, "MASTER MODE enabled: master in epoch {0} from position {1}", new Object[] {
             Long.toString(epoch), Long.toString(journal.end())
         });
     }
 
     /// Tells a master which replicas it may count in strict mode: see [StrictAgreement]. A replica ignores the request.
     public AgreeReply agree(AgreeRequest request) {
-        return leading
-                ? agreement.agree(request, identity.nodeId()).setEpoch(ledEpoch).build()
+        return isMaster
+                ? agreement
+                        .agree(request, identity.nodeId())
+                        .setEpoch(masterEpoch)
+                        .build()
                 : AgreeReply.getDefaultInstance();
     }
 
-    /// Stops leading. Returns when all writes in progress have ended.
+    /// Stops being the master. Returns when all writes in progress have ended.
     public void stepDown(String reason) {
-        leading = false;
-        state.restrict(ServingState.FOLLOWER);
+        isMaster = false;
+        state.restrict(ServingState.REPLICA);
         state.lift(ServingState.FEW_REPLICAS | ServingState.NO_QUORUM);
         node.awaitWrites();
-        long ended = state.leadership();
-        state.leadership(0);
-        node.leadershipEnded(ended, reason);
+        long ended = state.masterPeriod();
+        state.masterPeriod(0);
+        node.masterPeriodEnded(ended, reason);
         LOG.log(Level.INFO, "Stepped down as master at journal position {0}: {1}", new Object[] {
             Long.toString(journal.end()), reason
         });
     }
 
-    /// Steps down if a follower's `Hello` shows that it has promised an epoch newer than the one this node leads.
+    /// Steps down if a replica's `Hello` shows that it has promised an epoch newer than the one in which this node
+    /// is the master.
     public void heard(Hello hello) {
-        if (leading && isNewer(hello)) {
+        if (isMaster && isNewer(hello)) {
             node.holdCommands();
-            stepDown("a follower has promised epoch " + hello.getPromisedEpoch());
+            stepDown("a replica has promised epoch " + hello.getPromisedEpoch());
         }
     }
 
     /// Whether [#heard(Hello)] would make this node step down.
     public boolean isNewer(Hello hello) {
         return hello.getShardId().equals(identity.shardId())
-                && hello.getPromisedEpoch() > ledEpoch
+                && hello.getPromisedEpoch() > masterEpoch
                 && Epochs.isPlausible(hello.getPromisedEpoch());
     }
 
-    /// Follows a leader, unless its epoch is older than the epoch that this node has promised.
+    /// Follows a master, unless its epoch is older than the epoch that this node has promised.
     public FollowReply follow(FollowRequest request) throws IOException {
-        var target = Leader.node(request.getLeaderId(), request.getLeaderHost(), request.getLeaderPort());
+        var target = Master.node(request.getMasterId(), request.getMasterHost(), request.getMasterPort());
         var refusal = refuseFollow(request.getShardId(), request.getEpoch(), target);
-        if (isLeading(request.getEpoch())
+        if (isMaster(request.getEpoch())
                 && identity.hasAppointedItself()
                 && !isOfOtherShard(request.getShardId())
                 && !target.id().equals(identity.nodeId())) {
             leaveSharedEpoch();
         }
-        // Connect even to the leader of an older epoch: it learns of the promise from this node's Hello, and steps
-        // down. Otherwise a failed election would leave this node without a leader forever.
-        boolean mayIntroduce = !leading && !node.isFollowing() && !isOfOtherShard(request.getShardId());
+        // Connect even to the master of an older epoch: it learns of the promise from this node's Hello, and steps
+        // down. Otherwise a failed election would leave this node without a master forever.
+        boolean mayIntroduce = !isMaster && !node.isFollowing() && !isOfOtherShard(request.getShardId());
         if (refusal == null || (mayIntroduce && request.getEpoch() < identity.promisedEpoch())) {
             node.follow(target);
         }
@@ -392,13 +399,13 @@ public final class ShardRole {
     /// Called if this node has begun an epoch by itself that the sentinels had given to another node. They can tell
     /// the data of the two apart only by the epoch. With a newer one, they undo this like any manual promotion.
     private void leaveSharedEpoch() throws IOException {
-        stepDown("another node leads in epoch " + ledEpoch + ", too");
-        lead(nextEpoch(), ownCoordinator());
+        stepDown("another node is the master in epoch " + masterEpoch + ", too");
+        becomeMaster(nextEpoch(), ownCoordinator());
     }
 
-    /// The reason why this node must not follow a leader; null if it may.
+    /// The reason why this node must not follow a master; null if it may.
     @Nullable
-    String refuseFollow(String shard, long epoch, Leader target) {
+    String refuseFollow(String shard, long epoch, Master target) {
         if (target.id().equals(identity.nodeId())) {
             return "that is this node";
         }
@@ -411,14 +418,14 @@ public final class ShardRole {
         if (epoch < identity.promisedEpoch()) {
             return "epoch " + identity.promisedEpoch() + " is promised";
         }
-        if (leading && epoch <= ledEpoch) {
-            return "this node leads in epoch " + ledEpoch;
+        if (isMaster && epoch <= masterEpoch) {
+            return "this node is the master in epoch " + masterEpoch;
         }
         return null;
     }
 
-    /// Marks the node as not leading. Called when the node shuts down.
+    /// Marks the node as not the master. Called when the node shuts down.
     public void close() {
-        leading = false;
+        isMaster = false;
     }
 }

@@ -89,7 +89,7 @@ public final class StrictAgreement {
         }
     }
 
-    /// Obeys a request, whatever its version. Called before this node begins to lead.
+    /// Obeys a request, whatever its version. Called before this node becomes the master.
     ///
     /// @param request the default instance if no sentinel has elected this node
     synchronized void obey(AgreeRequest request) {
@@ -105,7 +105,7 @@ public final class StrictAgreement {
 
     /// Obeys a request unless it is outdated, and reports what the sentinels need for their next step.
     ///
-    /// @param self the id of this node, which must be leading
+    /// @param self the id of this node, which must be the master
     synchronized AgreeReply.Builder agree(AgreeRequest request, String self) {
         if (obeyed.getNodesCount() == 0 || request.getVotersVersion() > version()) {
             obey(request);

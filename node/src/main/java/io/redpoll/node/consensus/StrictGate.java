@@ -24,7 +24,7 @@ public final class StrictGate implements ReplyGate {
     private static final long LOOP_NS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final long POLL_NS = TimeUnit.MICROSECONDS.toNanos(100);
 
-    /// The condition of a reply that was made before this node stopped leading: it is never met, and the reply is
+    /// The condition of a reply that was made before this node stepped down: it is never met, and the reply is
     /// never sent.
     private static final Condition LOST = new Condition() {
         @Override
@@ -81,7 +81,7 @@ public final class StrictGate implements ReplyGate {
         release();
     }
 
-    /// Whether there are followers, and replies outside of strict mode wait neither for them nor for the disk.
+    /// Whether there are replicas, and replies outside of strict mode wait neither for them nor for the disk.
     boolean repliesBeforeReplication() {
         return !quorum.isEmpty() && !local.isHolding();
     }
@@ -100,30 +100,31 @@ public final class StrictGate implements ReplyGate {
             return local.condition(session);
         }
         if (seenIn == Session.NOTHING_SEEN) {
-            long leadership = state.leadership();
-            return hasMessages && leadership != 0 ? condition(now, leadership) : null;
+            long masterPeriod = state.masterPeriod();
+            return hasMessages && masterPeriod != 0 ? condition(now, masterPeriod) : null;
         }
         return conditionOfData(seenIn);
     }
 
     /// The condition that a reply which depends on data must wait for in strict mode.
     ///
-    /// @param seenIn the number of this node's period as leader in which the data was read; 0 if it was not leading
+    /// @param seenIn the number of this node's period as master in which the data was read; 0 if it was not the
+    ///     master
     public @Nullable Condition conditionOfData(long seenIn) {
         if (seenIn == 0) {
             return local.condition(); // this node is a replica
         }
-        return seenIn == state.leadership() ? condition(config, seenIn) : LOST;
+        return seenIn == state.masterPeriod() ? condition(config, seenIn) : LOST;
     }
 
-    private @Nullable Condition condition(StrictConfig now, long leadership) {
+    private @Nullable Condition condition(StrictConfig now, long masterPeriod) {
         long madeAtNs = clock.nowNs();
         long position = journal.end();
         boolean isSafe = isSafe(position, madeAtNs);
         if (!isSafe || !quorum.isConfirmed(madeAtNs - LEASE_NS / 2, now.replicas())) {
             quorum.confirm(madeAtNs);
         }
-        return isSafe ? null : held.reply(leadership, position, madeAtNs);
+        return isSafe ? null : held.reply(masterPeriod, position, madeAtNs);
     }
 
     private boolean isSafe(long position, long madeAtNs) {
@@ -168,12 +169,12 @@ public final class StrictGate implements ReplyGate {
         }
     }
 
-    /// Called when this node is not the leader any more.
+    /// Called when this node is not the master any more.
     ///
-    /// @param leadership the number of the period as leader that has ended
+    /// @param masterPeriod the number of the period as master that has ended
     /// @param isReplicated whether a replica has acknowledged all writes of that period
-    public void steppedDown(long leadership, boolean isReplicated) {
-        held.loseAll(leadership);
+    public void steppedDown(long masterPeriod, boolean isReplicated) {
+        held.loseAll(masterPeriod);
         if (!config.isStrict() && !isReplicated) {
             local.loseAll();
         }

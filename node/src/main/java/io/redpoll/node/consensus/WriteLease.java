@@ -221,7 +221,7 @@ public final class WriteLease {
         if (isValid()) {
             return true;
         }
-        if (!isLeading()) {
+        if (!isMaster()) {
             return false;
         }
         waitedNs = waitedNs < 0 ? 0 : waitedNs + passedNs;
@@ -242,13 +242,13 @@ public final class WriteLease {
                 && nowNs - termsAtNs > 2 * durationNs() + REMOVAL_NS;
     }
 
-    private boolean isLeading() {
-        return state.leadership() != 0;
+    private boolean isMaster() {
+        return state.masterPeriod() != 0;
     }
 
     @GuardedBy("this")
     private boolean mayAsk() {
-        return isLeading() && clock.nowNs() - askedAtNs >= RETRY_NS;
+        return isMaster() && clock.nowNs() - askedAtNs >= RETRY_NS;
     }
 
     private void askSentinels() {
@@ -263,13 +263,13 @@ public final class WriteLease {
 
     private synchronized void update() {
         long nowNs = clock.nowNs();
-        if (isLeading()) {
+        if (isMaster()) {
             countConfirmations(nowNs);
         }
         // The lease is 1 % shorter here, because this machine's clock may be slower than that of the sentinel.
         endNs = renewedAtNs + durationNs() / 100 * 99;
         isNeeded = isEnabled && (hasTerms() ? !successors.isEmpty() : nowNs - awaitsTermsUntilNs < 0);
-        if (isValid() || !isLeading()) {
+        if (isValid() || !isMaster()) {
             waitedNs = -1;
             acceptWrites();
         }
@@ -308,7 +308,7 @@ public final class WriteLease {
     private void acceptWrites() {
         if (state.is(ServingState.CUT_OFF)) {
             state.lift(ServingState.CUT_OFF);
-            if (isLeading()) {
+            if (isMaster()) {
                 LOG.log(Level.INFO, "This master is no longer cut off, and accepts writes again");
             }
         }

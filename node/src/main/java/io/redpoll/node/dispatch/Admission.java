@@ -21,7 +21,7 @@ public final class Admission {
     /// While one of these restrictions is set, only replay changes data: keys do not expire, and blocked clients are
     /// not served.
     static final int STOPS_CHANGES =
-            ServingState.FOLLOWER | ServingState.LOADING | ServingState.STANDS_STILL | ServingState.DISK_FULL;
+            ServingState.REPLICA | ServingState.LOADING | ServingState.STANDS_STILL | ServingState.DISK_FULL;
 
     private Admission() {}
 
@@ -90,7 +90,7 @@ public final class Admission {
             return CommandException.NO_QUORUM;
         }
         // A node has no role while it loads its files at the start.
-        if (state.is(ServingState.FOLLOWER)
+        if (state.is(ServingState.REPLICA)
                 && !(state.is(ServingState.LOADING) && state.master().isEmpty())) {
             var refused = onReplica(command, session, state);
             if (refused != null) {
@@ -117,7 +117,7 @@ public final class Admission {
     ///
     /// @param writes false for PING, which fails after a disk error, but not if replicas are missing
     private static @Nullable CommandException refusalOfWrites(int restrictions, boolean writes) {
-        if ((restrictions & ServingState.FOLLOWER) != 0) {
+        if ((restrictions & ServingState.REPLICA) != 0) {
             return null;
         }
         if ((restrictions & ServingState.DISK_FULL) != 0) {
@@ -142,7 +142,7 @@ public final class Admission {
         if ((!command.isWrite && !isRedirected) || state.isClusterEnabled()) {
             return null;
         }
-        if (state.is(ServingState.BETWEEN_LEADERS)) {
+        if (state.is(ServingState.BETWEEN_MASTERS)) {
             return Route.LATER;
         }
         var master = state.master();
@@ -192,10 +192,10 @@ public final class Admission {
         return (!mayQueue && command.mayWrite(call)) || isExecOfWrites(command, session);
     }
 
-    /// In strict mode, a leader that is about to hand over delays reads, too.
+    /// In strict mode, a master that is about to hand over delays reads, too.
     private static boolean stopsReads(int restrictions) {
-        int handOver = ServingState.PAUSED | ServingState.BETWEEN_LEADERS;
-        return (restrictions & (handOver | ServingState.FOLLOWER)) == handOver;
+        int handOver = ServingState.PAUSED | ServingState.BETWEEN_MASTERS;
+        return (restrictions & (handOver | ServingState.REPLICA)) == handOver;
     }
 
     private static boolean isExecOfWrites(Command command, Session session) {
@@ -224,7 +224,7 @@ public final class Admission {
         if (bounds.mustRead()) {
             return CommandException.SCRIPT_WITH_WRITE_FLAG;
         }
-        if ((restrictions & ServingState.FOLLOWER) != 0) {
+        if ((restrictions & ServingState.REPLICA) != 0) {
             return CommandException.SCRIPT_WRITES_ON_REPLICA;
         }
         var refused = refusalOfWrites(restrictions, true);
@@ -253,7 +253,7 @@ public final class Admission {
             return CommandException.WRITE_FROM_READ_ONLY_SCRIPT;
         }
         if (command.isWrite) {
-            var refused = (restrictions & ServingState.FOLLOWER) != 0
+            var refused = (restrictions & ServingState.REPLICA) != 0
                     ? CommandException.READ_ONLY
                     : refusalOfWrites(restrictions, true);
             if (refused != null) {

@@ -33,7 +33,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Replays journal records: at startup from the append-only file, and on a replica from its leader.
+/// Replays journal records: at startup from the append-only file, and on a replica from its master.
 ///
 /// The same handlers run under the same slot locks as for clients, but without admission, routing or journalling,
 /// because a record was accepted already. Nothing expires during replay, because the journal has a DEL for each expired

@@ -124,7 +124,7 @@ final class BlockedClientWaker {
     /// Serves the clients that are blocked on ready keys. On entry, this thread holds either the locks of the command
     /// that made the keys ready, or no locks. On return, it may hold other locks.
     void serve(long nowMs) {
-        mayWrite = !state.is(ServingState.FOLLOWER | ServingState.LOADING);
+        mayWrite = !state.is(ServingState.REPLICA | ServingState.LOADING);
         roundBeganNs = System.nanoTime();
         triedCount = 0;
         resume();
@@ -313,7 +313,7 @@ final class BlockedClientWaker {
                 invalidator.remember(call, wait.session()); // the change that serves it has ended the tracking
             }
             timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
-            wait.served(session.reply().take(), session.writtenPosition(), state.leadership());
+            wait.served(session.reply().take(), session.writtenPosition(), state.masterPeriod());
         } else {
             wait.foundNothing();
         }
@@ -342,7 +342,7 @@ final class BlockedClientWaker {
     }
 
     private void fail(KeyWait wait, CommandException error) {
-        wait.fail(error, state.leadership());
+        wait.fail(error, state.masterPeriod());
         timer.failed(wait.command());
     }
 

@@ -180,8 +180,8 @@ public final class DispatchContext implements AutoCloseable {
         keyWaits.retryAll(-1);
     }
 
-    /// Called when this node is no longer the leader: clients that wait for keys get an error. In a cluster they are
-    /// redirected instead, as soon as the map names the new master: [#redirectWaiting()].
+    /// Called when this node is no longer the master: clients that wait for keys get an error. In a cluster they
+    /// are redirected instead, as soon as the map names the new master: [#redirectWaiting()].
     public void endWaiting() {
         if (!state.isClusterEnabled()) {
             keyWaits.endAll(CommandException.UNBLOCKED);
@@ -245,7 +245,7 @@ public final class DispatchContext implements AutoCloseable {
     private boolean makeRoom(BooleanSupplier eviction) {
         evicting.readLock().lock();
         try {
-            if (state.is(ServingState.FOLLOWER | ServingState.STANDS_STILL | ServingState.DISK_FULL)) {
+            if (state.is(ServingState.REPLICA | ServingState.STANDS_STILL | ServingState.DISK_FULL)) {
                 return true;
             }
             long beganNs = System.nanoTime();

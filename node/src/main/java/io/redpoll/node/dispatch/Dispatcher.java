@@ -620,7 +620,7 @@ public final class Dispatcher implements Runner {
     private boolean isShort(Session session) {
         return memory.isShort()
                 && (session.caller() == Caller.CLIENT || session.isSlotMigration())
-                && !state.is(ServingState.FOLLOWER);
+                && !state.is(ServingState.REPLICA);
     }
 
     /// Runs a handler with the locks held, then records what it changed.

@@ -128,8 +128,8 @@ final class DispatcherServices implements DispatchControl {
             dispatcher.afterLocking();
         }
         int holding = bounds.isReadOnly()
-                ? ServingState.BETWEEN_LEADERS
-                : ServingState.STANDS_STILL | ServingState.BETWEEN_LEADERS;
+                ? ServingState.BETWEEN_MASTERS
+                : ServingState.STANDS_STILL | ServingState.BETWEEN_MASTERS;
         if ((state.restrictions() & holding) != 0 && !isTransaction) {
             held.release();
             throw Route.LATER;

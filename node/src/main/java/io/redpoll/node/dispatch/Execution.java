@@ -209,7 +209,7 @@ final class Execution implements KeyChangeListener {
         }
         hasRun = true; // even if the commands that it ran were refused
         if (command.isAboutData()) {
-            session.sawData(state.leadership());
+            session.sawData(state.masterPeriod());
         }
         if (command.isRead) {
             counters.enterEpoch();

@@ -18,7 +18,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// While this node leads, removes expired keys and evicts keys if memory is short. Each removal is journalled as a DEL.
+/// While this node is the master, removes expired keys and evicts keys if memory is short. Each removal is
+/// journalled as a DEL.
 ///
 /// It has its own thread, which checks [ServingState] before each sweep, not during one. So a thread that stops writes
 /// sets the restriction and then calls [#awaitSweep()], just as it takes each slot lock to wait for commands.

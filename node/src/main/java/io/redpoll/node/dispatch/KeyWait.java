@@ -315,8 +315,8 @@ final class KeyWait implements Waiting {
     /// Ends the wait with the reply of a retry.
     ///
     /// @param position the journal position after the retry's changes; 0 if there were none
-    /// @param leadership the number of this node's period as leader in which the retry ran
-    synchronized void served(@Nullable ByteBuf reply, long position, long leadership) {
+    /// @param masterPeriod the number of this node's period as master in which the retry ran
+    synchronized void served(@Nullable ByteBuf reply, long position, long masterPeriod) {
         if (request != null) { // the client may have left meanwhile
             over();
         }
@@ -334,7 +334,7 @@ final class KeyWait implements Waiting {
                 session.writtenPosition(position);
             }
             if (reply != null) {
-                session.sawData(leadership);
+                session.sawData(masterPeriod);
                 if (session.isWaitMuted()) {
                     reply.release();
                 } else {
@@ -352,9 +352,9 @@ final class KeyWait implements Waiting {
 
     /// Ends the wait with an error that depends on data.
     ///
-    /// @param leadership the number of this node's period as leader in which the data was read
-    void fail(CommandException error, long leadership) {
-        end(error, () -> session.sawData(leadership));
+    /// @param masterPeriod the number of this node's period as master in which the data was read
+    void fail(CommandException error, long masterPeriod) {
+        end(error, () -> session.sawData(masterPeriod));
     }
 
     @Override

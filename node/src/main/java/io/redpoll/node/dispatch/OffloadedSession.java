@@ -54,10 +54,10 @@ public final class OffloadedSession {
     ///
     /// @param bytes the reply, which the receiver must release; null if there is none
     /// @param position see [Session#writtenPosition()]; 0 if nothing was written
-    /// @param leadership see [Session#takeDataSeen()]
+    /// @param masterPeriod see [Session#takeDataSeen()]
     /// @param db the selected database: a transaction may contain SELECT
     /// @param isReadonly see [Session#isReadonly()]: a transaction may contain READONLY
-    public record Reply(@Nullable ByteBuf bytes, long position, long leadership, int db, boolean isReadonly) {
+    public record Reply(@Nullable ByteBuf bytes, long position, long masterPeriod, int db, boolean isReadonly) {
         public void release() {
             if (bytes != null) {
                 bytes.release();

@@ -15,7 +15,7 @@ import java.util.function.IntPredicate;
 /// Sessions whose commands are held back. Safe for any thread. These commands wait:
 ///
 /// - writes, while a hand-over lets a replica catch up ([ServingState#PAUSED]);
-/// - commands on the shard's keys, while its leader is unknown ([ServingState#BETWEEN_LEADERS]);
+/// - commands on the shard's keys, while its master is unknown ([ServingState#BETWEEN_MASTERS]);
 /// - writes or all commands, during CLIENT PAUSE ([ServingState#WRITES_PAUSED], [ServingState#ALL_PAUSED]);
 /// - commands on keys that a slow command has locked ([ServingState#LONG_COMMAND]);
 /// - writes, while the process is shutting down ([ServingState#ENDING]);
@@ -23,7 +23,7 @@ import java.util.function.IntPredicate;
 /// - commands on slots that other nodes are taking over ([ServingState#SLOTS_FROZEN]).
 public final class Pauses {
     private static final int BY_CLIENT = ServingState.WRITES_PAUSED | ServingState.ALL_PAUSED;
-    private static final int BY_HAND_OVER = ServingState.PAUSED | ServingState.BETWEEN_LEADERS;
+    private static final int BY_HAND_OVER = ServingState.PAUSED | ServingState.BETWEEN_MASTERS;
     private static final int ALL = BY_HAND_OVER
             | BY_CLIENT
             | ServingState.LONG_COMMAND

@@ -62,7 +62,7 @@ final class Route {
             return CommandException.TRY_AGAIN;
         }
         boolean isOwn = slots.isServed(slot) || isInvited(slot, command, session, slots);
-        if (isOwn && !slots.isReplica() && (restrictions & (ServingState.FOLLOWER | DOWN)) == 0) {
+        if (isOwn && !slots.isReplica() && (restrictions & (ServingState.REPLICA | DOWN)) == 0) {
             return null;
         }
         if (session.caller() == Caller.CLIENT && slots.shardOfSlot(slot) != null) {
@@ -71,7 +71,7 @@ final class Route {
                 return down;
             }
         }
-        if (isOwn && !slots.isReplica() && (restrictions & ServingState.FOLLOWER) == 0) {
+        if (isOwn && !slots.isReplica() && (restrictions & ServingState.REPLICA) == 0) {
             return null;
         }
         if (slots.isFrozen(slot)) {
@@ -82,7 +82,7 @@ final class Route {
         // As in Redis, whose replicas serve the channels of their shard (cluster.c, getNodeByQuery).
         boolean suitsReplicas = command.has(Flag.PUBSUB) || (session.isReadonly() && command.isRead);
         boolean mayStay = isOwn && suitsReplicas && !slots.isMaster();
-        if (isOwn && !mayStay && (restrictions & ServingState.BETWEEN_LEADERS) != 0) {
+        if (isOwn && !mayStay && (restrictions & ServingState.BETWEEN_MASTERS) != 0) {
             return LATER;
         }
         if (mayStay) {
@@ -96,7 +96,7 @@ final class Route {
     /// refuses the writes of a master that is cut off.
     static @Nullable CommandException checkDown(int restrictions, Command command, ServingState state) {
         boolean isUncovered = (restrictions & ServingState.UNCOVERED) != 0;
-        if (!isUncovered && (restrictions & (ServingState.CUT_OFF | ServingState.FOLLOWER)) != ServingState.CUT_OFF) {
+        if (!isUncovered && (restrictions & (ServingState.CUT_OFF | ServingState.REPLICA)) != ServingState.CUT_OFF) {
             return null;
         }
         var config = state.whenDown();
@@ -208,7 +208,7 @@ final class Route {
             return IN_TRANSIT;
         }
         if (outcome != null) {
-            session.sawData(state.leadership()); // replicas must have the deletion of the keys first, see StrictGate
+            session.sawData(state.masterPeriod()); // replicas must have the deletion of the keys first, see StrictGate
         }
         return outcome;
     }
@@ -217,27 +217,27 @@ final class Route {
     ///
     /// @param restrictions the current restrictions, at least one of which stops writes
     /// @param slot the command's slot; [Dispatcher#NO_SLOT] if the command works on more than one
-    static @Nullable CommandException checkLeader(
+    static @Nullable CommandException checkMaster(
             int restrictions, int slot, Command command, Session session, ServingState state, Journal journal) {
         if (session.caller() == Caller.MASTER) {
             return (restrictions & ServingState.STANDS_STILL) == 0 ? null : LATER;
         }
         int others =
                 restrictions & ~ServingState.LONG_COMMAND; // a command that loads a library is a long command itself
-        if (others == (ServingState.CLUSTER | ServingState.FOLLOWER) && isLibraryForNewNode(command, state, journal)) {
+        if (others == (ServingState.CLUSTER | ServingState.REPLICA) && isLibraryForNewNode(command, state, journal)) {
             return null;
         }
-        if ((restrictions & (ServingState.STANDS_STILL | ServingState.BETWEEN_LEADERS)) != 0) {
+        if ((restrictions & (ServingState.STANDS_STILL | ServingState.BETWEEN_MASTERS)) != 0) {
             return LATER;
         }
-        if ((restrictions & ServingState.FOLLOWER) == 0) {
+        if ((restrictions & ServingState.REPLICA) == 0) {
             return CommandException.LOADING;
         }
         if (!state.isClusterEnabled() || slot == Dispatcher.NO_SLOT) {
             return CommandException.READ_ONLY;
         }
         var elsewhere = check(slot, command, session, state);
-        return elsewhere == null ? LATER : elsewhere; // this node has become the leader again
+        return elsewhere == null ? LATER : elsewhere; // this node has become the master again
     }
 
     /// Whether this is a FUNCTION command on a node that is in no shard yet. `redis-cli --cluster add-node` copies the
@@ -268,7 +268,7 @@ final class Route {
         }
         var master = slots.master(shard);
         if (master == null || master.getId().equals(slots.self())) {
-            // The map names this node as the master, but no epoch has made it the leader yet.
+            // The map names this node as the master, but no epoch has made it the master yet.
             return CommandException.CLUSTER_DOWN;
         }
         var address = state.address(master, session);

@@ -44,7 +44,7 @@ final class Router {
     void lockSlot(int slot, Call call) {
         requireKeysThawed(call);
         held.hold(slot);
-        requireStillLeader(slot, call.command(), call.session());
+        requireStillMaster(slot, call.command(), call.session());
         if (mayHaveMoved(slot)) {
             requireKeys(call.command(), call, call.session());
         }
@@ -57,7 +57,7 @@ final class Router {
         route(command, session);
         requireKeysThawed(call);
         lock(command);
-        requireStillLeader(held.onlySlot(), command, session);
+        requireStillMaster(held.onlySlot(), command, session);
         requireFoundKeys(call);
     }
 
@@ -77,7 +77,7 @@ final class Router {
     /// Locks all slots, for a write without keys.
     void lockAll(Call call) {
         held.holdAll();
-        requireStillLeader(Dispatcher.NO_SLOT, call.command(), call.session());
+        requireStillMaster(Dispatcher.NO_SLOT, call.command(), call.session());
         requireNothingFrozen();
     }
 
@@ -121,13 +121,13 @@ final class Router {
     /// first sets the restriction, and then takes and releases each lock.
     ///
     /// @param slot the command's slot; [Dispatcher#NO_SLOT] if the command works on more than one
-    void requireStillLeader(int slot, Command command, Session session) {
+    void requireStillMaster(int slot, Command command, Session session) {
         int restrictions = state.restrictions();
         if (!command.isWrite
-                || (restrictions & (ServingState.FOLLOWER | ServingState.LOADING | ServingState.STANDS_STILL)) == 0) {
+                || (restrictions & (ServingState.REPLICA | ServingState.LOADING | ServingState.STANDS_STILL)) == 0) {
             return;
         }
-        var refused = Route.checkLeader(restrictions, slot, command, session, state, journal);
+        var refused = Route.checkMaster(restrictions, slot, command, session, state, journal);
         if (refused != null) {
             held.release();
             throw refused;
@@ -176,7 +176,7 @@ final class Router {
         var slots = state.slots();
         return slots.serial() != mapSerial
                 || !slots.isSettled(slot)
-                || (state.is(ServingState.FOLLOWER) && slots.isMaster());
+                || (state.is(ServingState.REPLICA) && slots.isMaster());
     }
 
     /// Routes a command again with its slot locked. If the slot's keys are moving, the route depends on which keys are

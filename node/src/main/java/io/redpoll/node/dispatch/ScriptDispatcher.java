@@ -234,9 +234,9 @@ final class ScriptDispatcher implements ScriptCalls {
 
     /// Whoever stops writes waits only for commands that hold a lock, and a script without keys begins with none.
     private void checkAfterFirstLock() {
-        if (state.is(ServingState.FOLLOWER)) {
+        if (state.is(ServingState.REPLICA)) {
             refusalOfWrites = CommandException.READ_ONLY;
-        } else if (state.is(Admission.STOPS_CHANGES | ServingState.BETWEEN_LEADERS)) {
+        } else if (state.is(Admission.STOPS_CHANGES | ServingState.BETWEEN_MASTERS)) {
             refusalOfWrites = CommandException.SCRIPT_WRITES_STOPPED;
         }
     }

@@ -222,7 +222,7 @@ final class TransactionDispatcher {
             throw Route.LATER; // as for a write: the thread that stops writes takes and releases each lock afterwards
         }
         if (write != null) {
-            dispatcher.router().requireStillLeader(slot, write, session);
+            dispatcher.router().requireStillMaster(slot, write, session);
         }
         if (slot != Dispatcher.NO_SLOT && dispatcher.router().mayHaveMoved(slot)) {
             requireKeys(session, write);

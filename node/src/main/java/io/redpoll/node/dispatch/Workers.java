@@ -300,7 +300,7 @@ final class Workers implements AutoCloseable {
                 if (session.isWaitMuted()) {
                     reply.release();
                 } else if (reply.bytes() != null) {
-                    session.sawData(reply.leadership());
+                    session.sawData(reply.masterPeriod());
                     session.reply().append(reply.bytes());
                 }
                 session.db(reply.db());

@@ -291,7 +291,7 @@ public final class StreamPendingCommands implements Family {
                 }
             }
             // As in Redis, a negative or future delivery time is replaced by the current time (t_stream.c,
-            // xclaimCommand). A replayed command keeps a future time, because the leader's clock may be ahead.
+            // xclaimCommand). A replayed command keeps a future time, because the master's clock may be ahead.
             if (deliveredMs < 0 || (deliveredMs > nowMs && !isReplayed)) {
                 deliveredMs = nowMs;
             }

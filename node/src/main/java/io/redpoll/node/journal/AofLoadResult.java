@@ -8,8 +8,8 @@ import java.util.List;
 /// @param end the position after the last record; the journal continues there
 /// @param epochs the epochs of the loaded history; empty if `edited`
 /// @param edited whether the files were edited or written by another server. They can be loaded, but their positions
-///     mean nothing to other nodes: a follower asks for a full resynchronization, a leader begins a new epoch (newer
-///     than `lastEpoch`), and both rewrite the file
+///     mean nothing to other nodes: a replica asks for a full resynchronization, a master begins a new epoch
+///     (newer than `lastEpoch`), and both rewrite the file
 /// @param outdated whether the node has run with `appendonly no` since the last record
 /// @param lastEpoch the newest epoch in the files, `edited` or not; 0 for none
 /// @param commands the number of commands that were passed to the sink

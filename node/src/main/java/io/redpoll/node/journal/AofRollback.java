@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts off the end of the log and saves it: records that a former leader wrote and its successor never received. Used
-/// while no [AofWriter] runs.
+/// Cuts off the end of the log and saves it: records that a former master wrote and its successor never received.
+/// Used while no [AofWriter] runs.
 public final class AofRollback {
     private static final CommandSink BASE_AS_IT_IS = new CommandSink() {
         @Override

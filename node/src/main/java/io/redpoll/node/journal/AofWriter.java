@@ -37,8 +37,8 @@ public final class AofWriter implements AutoCloseable {
 
     private static final long NAP_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /// No client has got a reply from a follower, so its file may be further behind.
-    private static final long FOLLOWER_NAP_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    /// No client has got a reply from a replica, so its file may be further behind.
+    private static final long REPLICA_NAP_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final int NAPS_MAX = 100;
     private static final long SLEEP_NS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -680,7 +680,7 @@ public final class AofWriter implements AutoCloseable {
         boolean waitsForBegin = reader.isLost();
         if (waitsForBegin || (config.fsync() != Fsync.ALWAYS && (busy || naps < NAPS_MAX))) {
             naps = busy ? 0 : naps + 1;
-            LockSupport.parkNanos(this, journal.isCopy() && !waitsForBegin ? FOLLOWER_NAP_NS : NAP_NS);
+            LockSupport.parkNanos(this, journal.isCopy() && !waitsForBegin ? REPLICA_NAP_NS : NAP_NS);
         } else if (!busy) {
             reader.await(synced < position ? SLEEP_NS : IDLE_SLEEP_NS);
         }

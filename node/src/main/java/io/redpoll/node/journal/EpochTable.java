@@ -7,17 +7,18 @@ import org.jspecify.annotations.Nullable;
 
 /// The epoch table: the journal offset at which each epoch began, in ascending order. Immutable.
 ///
-/// Two journals that share an entry have the same bytes up to its offset, because an epoch has one leader and a leader
-/// continues the journal that it has. The coordinator's id distinguishes epochs with the same number that were begun
-/// independently (two standalone nodes each begin with epoch 1).
+/// Two journals that share an entry have the same bytes up to its offset, because an epoch has one master and a
+/// master continues the journal that it has. The coordinator's id distinguishes epochs with the same number that
+/// were begun independently (two standalone nodes each begin with epoch 1).
 ///
-/// An epoch may be in the table twice, with different coordinators. This happens if its leader restarted without being
-/// replaced. The leader then continued from the data on its disk, which may be less than it had already sent.
+/// An epoch may be in the table twice, with different coordinators. This happens if its master restarted without
+/// being replaced. The master then continued from the data on its disk, which may be less than it had already
+/// sent.
 public final class EpochTable {
     public static final EpochTable EMPTY = new EpochTable(List.of());
 
-    /// The maximum number of epochs in the table. The records of older epochs are not kept, so no follower can ask for
-    /// them.
+    /// The maximum number of epochs in the table. The records of older epochs are not kept, so no replica can ask
+    /// for them.
     public static final int STARTS_MAX = 512;
 
     /// The limit for an epoch or an offset from a peer. The files allow 18 digits, so it leaves room to count on.
@@ -29,7 +30,7 @@ public final class EpochTable {
     ///
     /// @param offset position of the first byte that belongs to it
     /// @param coordinator the creator of the epoch: a sentinel's id, or the node's own if its configuration made it
-    ///     the leader
+    ///     the master
     public record Start(long epoch, long offset, String coordinator) {}
 
     private final List<Start> starts;

@@ -8,7 +8,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/// The format of a record in memory and on its way to followers. Little-endian, aligned to 8 bytes.
+/// The format of a record in memory and on its way to replicas. Little-endian, aligned to 8 bytes.
 ///
 /// ```text
 ///  0        4      6    7       8

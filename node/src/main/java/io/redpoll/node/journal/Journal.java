@@ -18,7 +18,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /// The ordered log of a shard's writes, in memory: appended to by event loops, read by the append-only file's writer
-/// and by followers' feeds.
+/// and by replicas' feeds.
 ///
 /// A position is an offset in bytes since the journal began, and the replication offset. If a thread holds a slot's
 /// lock while it changes the slot and appends the record, the slot's records are in the order of its changes.
@@ -255,7 +255,7 @@ public final class Journal implements AutoCloseable {
         int ignored = (int) SLEEPERS.getAndAdd(this, change);
     }
 
-    /// Appends frames at the positions they have in the leader's journal. Only one thread may append.
+    /// Appends frames at the positions they have in the master's journal. Only one thread may append.
     ///
     /// @param offset the position of the first frame; must be [#end()]
     /// @param length the total length of the frames, which must be complete
@@ -294,7 +294,7 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    /// Whether the latest records have come from a leader, and not from clients of this node.
+    /// Whether the latest records have come from a master, and not from clients of this node.
     boolean isCopy() {
         return isCopy;
     }
@@ -402,7 +402,7 @@ public final class Journal implements AutoCloseable {
         return epochs;
     }
 
-    /// Begins an epoch by appending its EPOCH record, which is this leader's first record. Does not activate the
+    /// Begins an epoch by appending its EPOCH record, which is this master's first record. Does not activate the
     /// journal.
     ///
     /// @param epoch newer than all in [#epochs()], or equal to the last one if the coordinator differs
@@ -460,8 +460,8 @@ public final class Journal implements AutoCloseable {
         file.notifyDurable(); // nobody needs to wait for the old history
     }
 
-    /// Creates a reader for a follower. `from` must be the start of a frame that is still in memory, or the journal's
-    /// end.
+    /// Creates a reader for a replica. `from` must be the start of a frame that is still in memory, or the
+    /// journal's end.
     ///
     /// @return null if the position is not available
     public @Nullable Reader reader(long from) {
@@ -594,7 +594,7 @@ public final class Journal implements AutoCloseable {
     }
 
     private void loseLaggards(long end) {
-        long configured = config.followerLagBytesMax();
+        long configured = config.replicaLagBytesMax();
         long lagMax = Math.min(configured > 0 ? configured : Long.MAX_VALUE, limits.lagBytesMax());
         if (lagMax < Long.MAX_VALUE) {
             for (var reader : readers) {

@@ -144,8 +144,8 @@ public final class KeyMigrator implements AutoCloseable {
         /// The keys that stay in transit after their group has ended.
         final List<byte[]> inDoubt = new ArrayList<>();
 
-        /// See [ServingState#leadership()]; as it was when the migration began.
-        final long leadership;
+        /// See [ServingState#masterPeriod()]; as it was when the migration began.
+        final long masterPeriod;
 
         /// In a cluster, the slot of all keys.
         final int slot;
@@ -160,14 +160,14 @@ public final class KeyMigrator implements AutoCloseable {
         String error;
 
         Progress(List<byte[]> keys, ServingState state) {
-            leadership = state.leadership();
+            masterPeriod = state.masterPeriod();
             slot = HashSlot.of(keys.getFirst());
             wasOwnSlot = state.slots().isOwnShard(slot);
             items = keys.stream().map(Item::new).toList();
         }
     }
 
-    /// Thrown if this node refuses a command, for instance because it is not the leader any more.
+    /// Thrown if this node refuses a command, for instance because it is not the master any more.
     private static final class Refused extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -532,9 +532,9 @@ public final class KeyMigrator implements AutoCloseable {
     /// began. The other server may then have the only copies.
     private boolean mayBeReplaced(Progress progress) {
         var state = dispatch.state();
-        return state.leadership() != progress.leadership
+        return state.masterPeriod() != progress.masterPeriod
                 || (progress.wasOwnSlot && !state.slots().isServed(progress.slot))
-                || state.is(ServingState.FOLLOWER | ServingState.CUT_OFF | ServingState.NO_QUORUM);
+                || state.is(ServingState.REPLICA | ServingState.CUT_OFF | ServingState.NO_QUORUM);
     }
 
     private void restore(MigrateOptions wanted, Item item, ByteBuf payload, MigrationTarget target) throws IOException {

@@ -36,15 +36,15 @@ public final class MigrateCommands implements Family {
     private static final int MIGRATION_BYTES = 256 << 10;
 
     private final KeyMigrator migrations;
-    private final LongSupplier leadership;
+    private final LongSupplier masterPeriod;
 
     /// Migrations continue if their clients disconnect, so nothing else limits them.
     private final HeapAccount heap = HeapBudget.MIGRATIONS.open();
 
-    /// @param leadership supplies the number of this node's period as leader
-    public MigrateCommands(KeyMigrator migrations, LongSupplier leadership) {
+    /// @param masterPeriod supplies the number of this node's period as master
+    public MigrateCommands(KeyMigrator migrations, LongSupplier masterPeriod) {
         this.migrations = migrations;
-        this.leadership = leadership;
+        this.masterPeriod = masterPeriod;
     }
 
     final Command migrate = writes("migrate host port key destination-db:integer timeout:integer"
@@ -78,7 +78,7 @@ public final class MigrateCommands implements Family {
             throw CommandException.error("too many keys are being migrated, try again later");
         }
         var session = call.session();
-        long beganIn = leadership.getAsLong();
+        long beganIn = masterPeriod.getAsLong();
         session.await(() -> {});
         MigrationThreads.POOL.execute(() -> {
             var outcome = run(wanted);

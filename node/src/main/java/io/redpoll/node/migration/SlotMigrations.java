@@ -232,7 +232,7 @@ public final class SlotMigrations implements AutoCloseable {
     public void tick() {
         freeze.tick();
         var slots = dispatch.state().slots();
-        if (slots.isMaster() && !dispatch.state().is(ServingState.FOLLOWER) && transferFrom(slots) != null) {
+        if (slots.isMaster() && !dispatch.state().is(ServingState.REPLICA) && transferFrom(slots) != null) {
             startMover();
         }
     }
@@ -429,7 +429,7 @@ public final class SlotMigrations implements AutoCloseable {
         var transfer = transferFrom(slots);
         var own = slots.shardOfNode(slots.self());
         if (transfer == null || own == null) {
-            return "this node does not lead its shard any more";
+            return "this node is not the master of its shard any more";
         }
         var receiver = slots.shardOfNode(migration.target);
         if (receiver != null && receiver.getSlotsCount() == 0) {

@@ -115,7 +115,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// @return null on success, otherwise the reason for the failure
     private @Nullable String deleteKeys(DeleteCopiesRequest request) {
         var state = dispatch.state();
-        long leadership = state.leadership();
+        long masterPeriod = state.masterPeriod();
         var slots = state.slots();
         var move = slots.move(request.getSlot());
         if (move == null || move.getBegan() != request.getMoveBegan() || !slots.isArriving(move.getSlot())) {
@@ -139,7 +139,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         if (!isSafeSoon(dispatch.journal().end())) {
             return NOT_SAFE;
         }
-        return leadership != 0 && leadership == state.leadership() ? null : "this node does not lead the target shard";
+        return masterPeriod != 0 && masterPeriod == state.masterPeriod()
+                ? null
+                : "this node is not the master of the target shard";
     }
 
     /// Deletes old copies of keys in a slot that this shard owned before. Waits until the deletion would survive a
@@ -148,7 +150,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// @return null on success, otherwise the reason for the failure
     public @Nullable String deleteCopies(int slot) {
         var state = dispatch.state();
-        long leadership = state.leadership();
+        long masterPeriod = state.masterPeriod();
         var wanted = new BitSet();
         wanted.set(slot);
         awaitEarlierTransfers(wanted, state.slots().version());
@@ -167,7 +169,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
         boolean isAnyLeft =
                 state.slots().isMovedAway(slot) && dispatch.keyspace().size(DATABASE, slot) > 0;
-        return leadership == 0 || leadership != state.leadership() || isAnyLeft
+        return masterPeriod == 0 || masterPeriod != state.masterPeriod() || isAnyLeft
                 ? "the target cannot delete its old copies of keys in hash slot " + slot + " now, try again"
                 : null;
     }
@@ -196,9 +198,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// The slots of the transfer; empty until they are known.
         private volatile BitSet arriving = new BitSet();
 
-        /// This node's `ServingState.leadership()` when the transfer began. If that value changes, some received keys
-        /// may have been lost.
-        private long leadership;
+        /// This node's `ServingState.masterPeriod()` when the transfer began. If that value changes, some received
+        /// keys may have been lost.
+        private long masterPeriod;
 
         /// The [number of flushes][DispatchContext#flushes()] before the first key arrived.
         private long flushes;
@@ -242,7 +244,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                     return;
                 }
                 began = data.getBegan();
-                leadership = dispatch.state().leadership();
+                masterPeriod = dispatch.state().masterPeriod();
                 refuseIf(begin(client));
                 flushes = dispatch.flushes();
             }
@@ -285,8 +287,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             if (transfer(slots, began) == null) {
                 return OVER; // the source was suspended, or a shard has another master
             }
-            if (dispatch.state().leadership() != leadership) {
-                return "this node does not lead the target shard any more";
+            if (dispatch.state().masterPeriod() != masterPeriod) {
+                return "this node is not the master of the target shard any more";
             }
             return dispatch.flushes() == flushes ? "" : "the database of the target was emptied meanwhile";
         }
@@ -312,7 +314,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private String begin(InternalClient writer) {
             var transfer = transfer(dispatch.state().slots(), began);
             if (transfer == null) {
-                return "this node does not lead the target shard";
+                return "this node is not the master of the target shard";
             }
             var slots = SlotRanges.of(transfer.getSlotsList());
             arriving = slots;
@@ -407,7 +409,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// The transfer to this node's shard; null if there is none, or if this node is not the shard's master.
     private @Nullable SlotTransfer transfer(SlotMap slots, long began) {
         var own = slots.shardOfNode(slots.self());
-        if (own == null || !slots.isMaster() || dispatch.state().is(ServingState.FOLLOWER)) {
+        if (own == null || !slots.isMaster() || dispatch.state().is(ServingState.REPLICA)) {
             return null;
         }
         return slots.map().getTransfersList().stream()

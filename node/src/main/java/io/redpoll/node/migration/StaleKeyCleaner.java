@@ -19,10 +19,10 @@ import java.util.stream.IntStream;
 public final class StaleKeyCleaner {
     private static final Logger LOG = Logger.getLogger(StaleKeyCleaner.class.getName());
     private static final int DATABASE = 0;
-    private static final int STOPS = ServingState.FOLLOWER
+    private static final int STOPS = ServingState.REPLICA
             | ServingState.LOADING
             | ServingState.STANDS_STILL
-            | ServingState.BETWEEN_LEADERS
+            | ServingState.BETWEEN_MASTERS
             | ServingState.DISK_FULL;
 
     private final DispatchContext dispatch;

@@ -57,7 +57,7 @@ public final class MissingWrites {
     /// Called before this node becomes the master.
     ///
     /// @throws IOException if it would replace its append-only file by an empty one
-    public void beforeLeading() throws IOException {
+    public void beforeBecomingMaster() throws IOException {
         if (level == Level.ALL_UNTIL_RESTART) {
             throw new IOException("this node could not replay its append-only file: restart it to load its data");
         }

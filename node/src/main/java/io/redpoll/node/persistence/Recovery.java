@@ -418,7 +418,7 @@ public final class Recovery implements AutoCloseable {
     }
 
     /// Undoes all writes after a journal position: saves the end of the append-only file in a separate file, and
-    /// reloads the data as it was at that position. Used by a follower whose new leader never received these
+    /// reloads the data as it was at that position. Used by a replica whose new master never received these
     /// writes.
     ///
     /// @return false if there is no complete file, if it cannot be truncated there, or if a write failed in the
@@ -547,8 +547,8 @@ public final class Recovery implements AutoCloseable {
         return missing;
     }
 
-    /// Adds to the bytes of writes that are lost when the data is replaced, because the current leader never received
-    /// them.
+    /// Adds to the bytes of writes that are lost when the data is replaced, because the current master never
+    /// received them.
     public void countUndone(long bytes) {
         undoneBytes.add(bytes);
         undoneFile = "";
@@ -571,7 +571,7 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return false in these cases, or if there is no complete file
     boolean reloadLocked() throws IOException {
-        if (MemoryCeiling.LIMIT_BYTES > 0 || dispatch.state().is(ServingState.FOLLOWER)) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 || dispatch.state().is(ServingState.REPLICA)) {
             return false;
         }
         return withSettingsDeferred(writing -> {
@@ -655,7 +655,7 @@ public final class Recovery implements AutoCloseable {
 
     /// Whether the load in progress shares the memory with clients, and a master can replace its data if it fails.
     private boolean isRollback() {
-        return hasStarted && dispatch.state().is(ServingState.FOLLOWER);
+        return hasStarted && dispatch.state().is(ServingState.REPLICA);
     }
 
     public Keyspace newKeyspace() {

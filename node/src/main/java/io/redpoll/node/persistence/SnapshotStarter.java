@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Begins snapshots: one at a time, and only at a moment when the keyspace matches the journal.
 ///
-/// On a leader, the slot locks ensure the second condition, because a change and its record are made under one lock.
-/// A follower appends what it received and then applies it; it does so between [#beginApplying()] and
+/// On a master, the slot locks ensure the second condition, because a change and its record are made under one
+/// lock. A replica appends what it received and then applies it; it does so between [#beginApplying()] and
 /// [#endApplying()], and no snapshot begins between the two. Safe for any thread.
 public final class SnapshotStarter {
     private static final long LAST_TURN_MS = 10;

@@ -29,7 +29,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private static final Logger LOG = Logger.getLogger(BackupSending.class.getName());
     private static final int PART_BYTES = 256 << 10;
     private static final int CUT_WITHIN_SECONDS = 30;
-    private static final String NOT_LEADING = "the node does not lead its shard";
+    private static final String NOT_MASTER = "the node is not the master of its shard";
     private static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// How often the tool gets an empty part as a heartbeat while the file is written. The tool times out after five
@@ -120,8 +120,8 @@ final class BackupSending implements StreamObserver<BackupRequest> {
             return true;
         }
         waitedMs += milliseconds;
-        if (!member.isLeading()) {
-            fail(NOT_LEADING); // a rollback or a full resynchronization may wait for this snapshot
+        if (!member.isMaster()) {
+            fail(NOT_MASTER); // a rollback or a full resynchronization may wait for this snapshot
         } else if (waitedMs >= TimeUnit.SECONDS.toMillis(CUT_WITHIN_SECONDS)) {
             fail("cluster-cli did not request the snapshot within " + CUT_WITHIN_SECONDS + " s");
         }
@@ -136,8 +136,8 @@ final class BackupSending implements StreamObserver<BackupRequest> {
             return;
         }
         isCut = true;
-        if (!member.isLeading()) {
-            fail(NOT_LEADING);
+        if (!member.isMaster()) {
+            fail(NOT_MASTER);
             return;
         }
         var status = member.status();

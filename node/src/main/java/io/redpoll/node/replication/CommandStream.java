@@ -337,7 +337,7 @@ final class CommandStream implements Runnable {
             }
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "Replication to Redis servers failed", e);
-            end("an internal error of the leader");
+            end("an internal error of the master");
         } finally {
             close();
         }

@@ -3,8 +3,8 @@ package io.redpoll.node.replication;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.ReplicationConfig.OnDataLoss;
-import io.redpoll.node.consensus.Leader;
-import io.redpoll.node.consensus.LeaderCheck;
+import io.redpoll.node.consensus.Master;
+import io.redpoll.node.consensus.MasterCheck;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.rpc.Position;
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class DataLossPolicy {
     /// @param reason why data would be lost
     /// @param isStopped returns true to cancel the save
     /// @throws IOException if the data cannot be saved
-    boolean allowsReplacement(Leader master, String reason, BooleanSupplier isStopped)
+    boolean allowsReplacement(Master master, String reason, BooleanSupplier isStopped)
             throws IOException, InterruptedException {
         if (data.state().isClusterEnabled() || hasSentinels.getAsBoolean()) {
             refusesReads = false;
@@ -87,11 +87,11 @@ final class DataLossPolicy {
     /// which data is newer then. A failure is only logged, because this node would otherwise stay outdated.
     ///
     /// @return false if there are no keys, if they are copies from a Redis master, or if this was tried before
-    boolean savesUnrelatedData(Leader master, BooleanSupplier isStopped) throws InterruptedException {
+    boolean savesUnrelatedData(Master master, BooleanSupplier isStopped) throws InterruptedException {
         long keys = data.keys();
         var position = data.position();
         boolean isCopyOfRedis =
-                LeaderCheck.coordinatorOf(data.journal().epochs()).endsWith(RedisMasters.FROM_REDIS);
+                MasterCheck.coordinatorOf(data.journal().epochs()).endsWith(RedisMasters.FROM_REDIS);
         if (keys == 0 || isCopyOfRedis || position.equals(savedAt)) {
             return false;
         }

@@ -7,7 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.NodeAnnouncement;
 import io.redpoll.node.config.HostAndPort;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.FollowRequest;
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Writes are paused until the replica has caught up. Then this node coordinates the next epoch, and tells the replica
 /// to take over. This node follows it. So do the other replicas if `masteruser` may run REPLICAOF there; otherwise they
-/// stay replicas of this node, as in Redis. The failover can be cancelled unless the replica already leads. Safe for
-/// any thread; only one failover runs at a time.
+/// stay replicas of this node, as in Redis. The failover can be cancelled unless the replica is already the
+/// master. Safe for any thread; only one failover runs at a time.
 final class Failover {
     private static final Logger LOG = Logger.getLogger(Failover.class.getName());
     private static final long LOOK_NS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -85,7 +85,7 @@ final class Failover {
         return true;
     }
 
-    /// Cancels the failover in progress, unless the replica already leads.
+    /// Cancels the failover in progress, unless the replica is already the master.
     ///
     /// @return false if there is none
     synchronized boolean abort() {
@@ -123,7 +123,7 @@ final class Failover {
             return null;
         }
         long position = member.data().journal().end();
-        while (!aborted && member.isLeading()) {
+        while (!aborted && member.isMaster()) {
             for (var feed : member.feeds().nodes()) {
                 boolean isWanted = wanted.target() == null
                         || feed.nodeId().equals(wanted.target().nodeId());
@@ -171,18 +171,18 @@ final class Failover {
                     .setOffset(successor.received())
                     .build();
             if (!takeOver(channel, request)) {
-                leadAnew(successor, shard, epoch + 1);
+                becomeMasterAgain(successor, shard, epoch + 1);
                 return;
             }
         } finally {
             channel.shutdownNow();
         }
         // Only by its address, so that a node stays its replica if it hands over in turn without redirecting that node.
-        var leader = Leader.at(successor.host(), successor.port()).withoutReplacing();
-        member.followSuccessor(leader);
+        var master = Master.at(successor.host(), successor.port()).withoutReplacing();
+        member.followSuccessor(master);
         for (var other : others) {
             if (!other.nodeId().equals(successor.nodeId())) {
-                redirectIfUp(other, leader, shard, epoch);
+                redirectIfUp(other, master, shard, epoch);
             }
         }
     }
@@ -212,21 +212,22 @@ final class Failover {
         }
     }
 
-    /// Tells the replica to lead, and retries until it answers, because it may already lead even if there is no reply.
-    /// Writes stay paused until then.
+    /// Tells the replica to become the master, and retries until it answers, because it may already be the master
+    /// even if there is no reply. Writes stay paused until then.
     ///
-    /// @return whether the replica leads
+    /// @return whether the replica is the master
     private boolean takeOver(ManagedChannel channel, TakeOverRequest request) {
         var lastReason = "";
         while (!aborted) {
             try {
                 var reply = stub(channel).takeOver(request);
-                if (!reply.getLeading()) {
+                if (!reply.getPromoted()) {
                     LOG.log(Level.WARNING, "FAILOVER: the replica has not become the master: {0}", reply.getReason());
                 }
-                return reply.getLeading();
+                return reply.getPromoted();
             } catch (StatusRuntimeException e) {
-                if (lastReason.isEmpty() && PeerErrors.isDenied(e)) { // the first attempt, so the replica cannot lead
+                if (lastReason.isEmpty()
+                        && PeerErrors.isDenied(e)) { // the first attempt, so the replica cannot become the master
                     LOG.log(
                             Level.WARNING,
                             "FAILOVER: the replica has not become the master: {0}",
@@ -248,20 +249,20 @@ final class Failover {
         return false;
     }
 
-    /// Makes this node the leader again after a failed failover, in an epoch newer than the one that the replica may
-    /// have promised. The replica has stopped following, so it is told to follow this node, with retries until it
-    /// answers.
-    private void leadAnew(GrpcReplica replica, String shard, long epoch) throws IOException {
-        member.leadAnew(epoch);
+    /// Makes this node the master again after a failed failover, in an epoch newer than the one that the replica
+    /// may have promised. The replica has stopped following, so it is told to follow this node, with retries until
+    /// it answers.
+    private void becomeMasterAgain(GrpcReplica replica, String shard, long epoch) throws IOException {
+        member.becomeMasterAgain(epoch);
         var status = member.status();
         var host = status.getHost().isEmpty()
                 ? NodeAnnouncement.addressTowards(new HostAndPort(replica.host(), replica.port()))
                 : status.getHost();
-        var self = Leader.at(host, status.getPeerPort()).withoutReplacing();
+        var self = Master.at(host, status.getPeerPort()).withoutReplacing();
         var redirection = replaceRedirection();
         Thread.ofVirtual().name("follow again").start(redirection.wrap(() -> {
             while (!redirection.isCancelled()
-                    && member.role().isLeading(epoch)
+                    && member.role().isMaster(epoch)
                     && !redirect(replica, self, shard, epoch)) {
                 member.data().time().parkNs(this, RETRY_NS);
             }
@@ -275,8 +276,8 @@ final class Failover {
         return lastRedirection;
     }
 
-    private void redirectIfUp(GrpcReplica replica, Leader leader, String shard, long epoch) {
-        if (!redirect(replica, leader, shard, epoch)) {
+    private void redirectIfUp(GrpcReplica replica, Master master, String shard, long epoch) {
+        if (!redirect(replica, master, shard, epoch)) {
             LOG.log(
                     Level.WARNING,
                     "FAILOVER: the replica {0}:{1} does not answer, so it does not know the new master. When it is back, send"
@@ -288,19 +289,19 @@ final class Failover {
     /// Tells a replica whom to follow.
     ///
     /// @return whether it has answered
-    private boolean redirect(GrpcReplica replica, Leader leader, String shard, long epoch) {
+    private boolean redirect(GrpcReplica replica, Master master, String shard, long epoch) {
         var channel = channelTo(replica);
         try {
             var reply = stub(channel)
                     .follow(FollowRequest.newBuilder()
                             .setShardId(shard)
                             .setEpoch(epoch)
-                            .setLeaderHost(leader.host())
-                            .setLeaderPort(leader.port())
+                            .setMasterHost(master.host())
+                            .setMasterPort(master.port())
                             .build());
             if (!reply.getFollowing()) {
                 LOG.log(Level.WARNING, "FAILOVER: {0} refused to replicate from master {1}:{2}: {3}", new Object[] {
-                    replica.name(), leader.host(), Integer.toString(leader.port()), reply.getReason()
+                    replica.name(), master.host(), Integer.toString(master.port()), reply.getReason()
                 });
             }
             return true;

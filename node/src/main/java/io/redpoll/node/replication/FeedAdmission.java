@@ -4,14 +4,14 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.netty.channel.SingleThreadEventLoop;
 import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.consensus.Feed;
-import io.redpoll.node.consensus.Leader;
-import io.redpoll.node.consensus.LeaderCheck;
+import io.redpoll.node.consensus.Master;
+import io.redpoll.node.consensus.MasterCheck;
 import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.node.consensus.ShardRole;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Refusal;
 import java.util.LinkedHashSet;
@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Decides whether a follower may replicate from this node, and creates its [GrpcReplica].
+/// Decides whether a replica may replicate from this node, and creates its [GrpcReplica].
 final class FeedAdmission {
     private static final int REFUSED_MAX = 16;
     private static final int HOST_LENGTH_MAX = 255;
@@ -32,20 +32,20 @@ final class FeedAdmission {
     private final ShardMember.Address self;
     private final LocalData data;
     private final Feeds feeds;
-    private final Supplier<@Nullable MasterLink> master;
+    private final Supplier<@Nullable MasterLink> link;
     private final BooleanSupplier hasSentinels;
     private final Runnable onAck;
 
-    /// @param master the link to the master of this node
+    /// @param link the link to the master of this node
     /// @param hasSentinels whether any sentinel watches this node
-    /// @param onAck run when a follower has acknowledged something
+    /// @param onAck run when a replica has acknowledged something
     FeedAdmission(
             ShardRole role,
             NodeIdentity identity,
             ShardMember.Address self,
             LocalData data,
             Feeds feeds,
-            Supplier<@Nullable MasterLink> master,
+            Supplier<@Nullable MasterLink> link,
             BooleanSupplier hasSentinels,
             Runnable onAck) {
         this.role = role;
@@ -53,14 +53,14 @@ final class FeedAdmission {
         this.self = self;
         this.data = data;
         this.feeds = feeds;
-        this.master = master;
+        this.link = link;
         this.hasSentinels = hasSentinels;
         this.onAck = onAck;
     }
 
-    /// Returns the reason why a follower is refused; null if it is accepted.
+    /// Returns the reason why a replica is refused; null if it is accepted.
     ///
-    /// @param host the follower's address
+    /// @param host the replica's address
     @Nullable
     Refusal objection(Hello hello, String host) {
         if (hello.getNodeId().equals(identity.nodeId())) {
@@ -69,12 +69,12 @@ final class FeedAdmission {
         if (isFull()) {
             return refusal(Feeds.TOO_MANY);
         }
-        var following = master.get();
-        if (!role.isLeading() && following instanceof GrpcLink && !mayFollowReplica(hello)) {
-            var leader = following.leader();
-            return refusal("not the leader: following " + leader).toBuilder()
-                    .setLeaderHost(leader.host())
-                    .setLeaderPort(leader.port())
+        var following = link.get();
+        if (!role.isMaster() && following instanceof GrpcLink && !mayFollowReplica(hello)) {
+            var master = following.master();
+            return refusal("not the master: following " + master).toBuilder()
+                    .setMasterHost(master.host())
+                    .setMasterPort(master.port())
                     .build();
         }
         if (upstream() != null) {
@@ -101,7 +101,7 @@ final class FeedAdmission {
         }
     }
 
-    /// The IDs and addresses of the last followers of this shard that this node could not serve.
+    /// The IDs and addresses of the last replicas of this shard that this node could not serve.
     synchronized List<NodeEntry> refused() {
         return List.copyOf(refused);
     }
@@ -110,9 +110,9 @@ final class FeedAdmission {
         return feeds.nodes().size() >= Feeds.REPLICAS_MAX;
     }
 
-    /// Whether a follower may replicate from this node although this node is itself a replica.
+    /// Whether a replica may replicate from this node although this node is itself a replica.
     ///
-    /// Sentinels find only the direct replicas of the master, so they would never elect such a follower.
+    /// Sentinels find only the direct replicas of the master, so they would never elect such a replica.
     private boolean mayFollowReplica(Hello hello) {
         return hello.getAcceptsReplica()
                 && !data.state().isClusterEnabled()
@@ -121,21 +121,21 @@ final class FeedAdmission {
 
     private static String whyNoUpstream(@Nullable MasterLink following, Hello hello, String host) {
         if (following == null) {
-            return "not the leader";
+            return "not the master";
         }
-        var leader = following.leader();
-        boolean isCircle = leader.id().equals(hello.getNodeId())
-                || (leader.host().equals(host) && leader.port() == hello.getPort());
-        return isCircle ? LeaderCheck.CIRCLE : "it is a replica and not connected to its own master " + leader;
+        var master = following.master();
+        boolean isCircle = master.id().equals(hello.getNodeId())
+                || (master.host().equals(host) && master.port() == hello.getPort());
+        return isCircle ? MasterCheck.CIRCLE : "it is a replica and not connected to its own master " + master;
     }
 
-    /// The source of the journal that followers get from this node; null if this node cannot serve followers now.
+    /// The source of the journal that replicas get from this node; null if this node cannot serve replicas now.
     @Nullable
     ReplicationChain upstream() {
-        if (role.isLeading()) {
-            return new ReplicationChain(role.ledEpoch(), List.of());
+        if (role.isMaster()) {
+            return new ReplicationChain(role.masterEpoch(), List.of());
         }
-        var following = master.get();
+        var following = link.get();
         return following == null ? null : following.upstream();
     }
 
@@ -146,17 +146,17 @@ final class FeedAdmission {
                 .build();
     }
 
-    /// Registers a follower, which the caller then starts; null if this node has just stepped down or become full.
+    /// Registers a replica, which the caller then starts; null if this node has just stepped down or become full.
     /// The caller holds the lock of the role.
     @Nullable
     GrpcReplica feed(
-            Hello hello, String host, ServerCallStreamObserver<LeaderMessage> down, SingleThreadEventLoop loop) {
+            Hello hello, String host, ServerCallStreamObserver<MasterMessage> down, SingleThreadEventLoop loop) {
         var upstream = upstream();
         if (upstream == null || isFull()) {
             return null;
         }
         var term = new Feed.Term(
-                Leader.node(identity.nodeId(), self.host(), self.peerPort()),
+                Master.node(identity.nodeId(), self.host(), self.peerPort()),
                 identity.shardId(),
                 identity.replacedShardId(),
                 upstream);

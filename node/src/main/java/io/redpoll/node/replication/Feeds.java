@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// All followers of this node: Redpoll nodes, and replicas that use Redis's protocol. Safe for any thread.
+/// All replicas of this node: Redpoll nodes, and replicas that use Redis's protocol. Safe for any thread.
 public final class Feeds {
     private static final long NS_PER_SECOND = 1_000_000_000;
 
-    /// Small enough that the messages in progress need little of the follower's heap.
+    /// Small enough that the messages in progress need little of the replica's heap.
     private static final int PART_BYTES = 256 << 10;
 
     /// The most replicas of each protocol. Each may have a thread, and a megabyte of unsent output.
@@ -34,7 +34,7 @@ public final class Feeds {
 
     private volatile Supplier<@Nullable ReplicationChain> upstream = () -> null;
 
-    /// The most bytes of data in one message to a follower.
+    /// The most bytes of data in one message to a replica.
     int partBytes() {
         return partBytes;
     }
@@ -44,7 +44,7 @@ public final class Feeds {
         partBytes = bytes;
     }
 
-    /// The followers that are Redpoll nodes, as the quorum for strict replication.
+    /// The replicas that are Redpoll nodes, as the quorum for strict replication.
     Quorum quorum() {
         return quorum;
     }
@@ -78,12 +78,12 @@ public final class Feeds {
         refusedPartialSyncs.increment();
     }
 
-    /// `sync_full`: snapshots begun for followers.
+    /// `sync_full`: snapshots begun for replicas.
     public long fullSyncs() {
         return fullSyncs.sum();
     }
 
-    /// `sync_partial_ok`: followers that could continue from their position.
+    /// `sync_partial_ok`: replicas that could continue from their position.
     public long partialSyncs() {
         return partialSyncs.sum();
     }
@@ -101,8 +101,8 @@ public final class Feeds {
         return feeds.isEmpty();
     }
 
-    /// The number of published messages that were not delivered to a follower. A message counts once for each follower
-    /// that missed it.
+    /// The number of published messages that were not delivered to a replica. A message counts once for each
+    /// replica that missed it.
     LongAdder droppedMessages() {
         return droppedMessages;
     }
@@ -111,7 +111,7 @@ public final class Feeds {
         return feeds;
     }
 
-    /// The followers that are Redpoll nodes.
+    /// The replicas that are Redpoll nodes.
     List<GrpcReplica> nodes() {
         return feeds.stream()
                 .filter(GrpcReplica.class::isInstance)
@@ -119,7 +119,8 @@ public final class Feeds {
                 .toList();
     }
 
-    /// Whether at least one Redpoll node follows and could become the leader. Redis servers that follow do not count.
+    /// Whether at least one Redpoll node follows and could become the master. Redis servers that follow do not
+    /// count.
     public boolean isAnyNodeOnline() {
         return nodes().stream().anyMatch(GrpcReplica::isOnline);
     }
@@ -161,7 +162,7 @@ public final class Feeds {
         return feed.isOnline() && feed.received() >= position;
     }
 
-    /// How many followers have the journal up to a position.
+    /// How many replicas have the journal up to a position.
     int received(long position) {
         int count = 0;
         for (var feed : feeds) {
@@ -172,18 +173,18 @@ public final class Feeds {
         return count;
     }
 
-    /// Whether any follower has confirmed the journal up to a position since [#beginEpoch()], even if it has
+    /// Whether any replica has confirmed the journal up to a position since [#beginEpoch()], even if it has
     /// disconnected: a replica that takes over closes its connection first.
     boolean wasReceived(long position) {
         return received(position) > 0 || receivedByFormer.get() >= position;
     }
 
-    /// Called when this node begins to lead, possibly with another journal than before.
+    /// Called when this node becomes the master, possibly with another journal than before.
     void beginEpoch() {
         receivedByFormer.reset();
     }
 
-    /// How many followers have the journal on disk up to a position.
+    /// How many replicas have the journal on disk up to a position.
     int durable(long position) {
         int count = 0;
         for (var feed : feeds) {
@@ -205,7 +206,7 @@ public final class Feeds {
         return upstream.get();
     }
 
-    /// How many connected followers have sent something within this many seconds. As in Redis, fractions of a
+    /// How many connected replicas have sent something within this many seconds. As in Redis, fractions of a
     /// second are ignored.
     int good(int lagSecondsMax, long nowNs) {
         int count = 0;

@@ -46,7 +46,7 @@ public final class FullDiskFailover {
     }
 
     private boolean isUseful() {
-        if (!member.data().state().is(ServingState.DISK_FULL) || !member.isLeading()) {
+        if (!member.data().state().is(ServingState.DISK_FULL) || !member.isMaster()) {
             return false;
         }
         var strict = member.strictConfig();

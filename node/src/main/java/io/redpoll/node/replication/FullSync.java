@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
 import com.google.protobuf.ByteString;
-import io.redpoll.node.consensus.Follower;
+import io.redpoll.node.consensus.FeedReceiver;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.persistence.ReceivedCommands;
@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// A full resynchronization: the new data is collected beside the old. Keys, functions and the journal's position are
 /// replaced at one moment, when everything has arrived.
 ///
-/// Used by the follower's thread. If the leader fails before the end, everything stays as it was.
-final class FullSync implements Follower.Resynchronization {
+/// Used by the replica's thread. If the master fails before the end, everything stays as it was.
+final class FullSync implements FeedReceiver.Resynchronization {
     private final LocalData data;
     private final BooleanSupplier isCancelled;
     private final long start;

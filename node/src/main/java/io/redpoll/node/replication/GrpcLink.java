@@ -7,13 +7,13 @@ import io.grpc.stub.ClientResponseObserver;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.redpoll.node.bus.Publications;
-import io.redpoll.node.consensus.Follower;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.FeedReceiver;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
-import io.redpoll.proto.rpc.FollowerMessage;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.proto.rpc.StandbyRequest;
 import java.util.ArrayList;
@@ -30,12 +30,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The link to a master that is a Redpoll node: drives a [Follower] over a gRPC stream.
+/// The link to a master that is a Redpoll node: drives a [FeedReceiver] over a gRPC stream.
 ///
 /// Everything runs on one event loop, which also reads the connections and serves no others. So it may block, and the
-/// leader then waits. Other threads only start and stop the link and read its state for INFO. The event loop never
+/// master then waits. Other threads only start and stop the link and read its state for INFO. The event loop never
 /// takes a lock that [ShardMember] holds while it waits in [#stop()].
-final class GrpcLink implements MasterLink, Follower.Transport {
+final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     private static final long TICK_MS = 1_000;
     private static final long BROADCAST_RETRY_MS = 1;
 
@@ -43,20 +43,20 @@ final class GrpcLink implements MasterLink, Follower.Transport {
     /// attempt waits for the system to retransmit its first packet.
     private static final int CONNECT_MS_MAX = 1_000;
 
-    /// The limit for a leader's message. Parts of data are smaller; published messages are limited by the queue for a
-    /// replica.
+    /// The limit for a master's message. Parts of data are smaller; published messages are limited by the queue
+    /// for a replica.
     private static final int MESSAGE_BYTES_MAX = Publications.WAITING_BYTES_MAX + (64 << 10);
 
-    /// The flow-control window, as large as gRPC would choose for a fast, distant leader. It is fixed, because
+    /// The flow-control window, as large as gRPC would choose for a fast, distant master. It is fixed, because
     /// otherwise gRPC sends an additional PING for each message to measure the round-trip time.
     private static final int WINDOW_BYTES = 8 << 20;
 
     private final LocalData data;
-    private final FollowerData copy;
+    private final ReplicaData copy;
     private final PeerChannels peers;
     private final EventLoop loop;
     private final Consumer<MasterLink> onRedisServer;
-    private final Follower follower;
+    private final FeedReceiver receiver;
 
     /// Used only by the event loop.
     private @Nullable Connections current;
@@ -70,46 +70,46 @@ final class GrpcLink implements MasterLink, Follower.Transport {
     private final AtomicBoolean isAckQueued = new AtomicBoolean();
 
     /// @param loop must not be shut down while links use it
-    /// @param onRedisServer called if the leader turns out to need PSYNC; must not block
-    /// @param newFollower creates the follower that applies to `copy`
+    /// @param onRedisServer called if the master turns out to need PSYNC; must not block
+    /// @param newReceiver creates the replica that applies to `copy`
     GrpcLink(
             LocalData data,
-            FollowerData copy,
+            ReplicaData copy,
             PeerChannels peers,
             EventLoop loop,
             Consumer<MasterLink> onRedisServer,
-            Function<Follower.Transport, Follower> newFollower) {
+            Function<FeedReceiver.Transport, FeedReceiver> newReceiver) {
         this.data = data;
         this.copy = copy;
         this.peers = peers;
         this.loop = loop;
         this.onRedisServer = onRedisServer;
-        this.follower = newFollower.apply(this);
+        this.receiver = newReceiver.apply(this);
     }
 
     @Override
     public void start() {
-        loop.execute(follower::connect);
+        loop.execute(receiver::connect);
         schedule(this::tick, TICK_MS);
     }
 
     private void tick() {
-        if (!follower.isStopped()) {
-            follower.tick();
+        if (!receiver.isStopped()) {
+            receiver.tick();
             copy.releaseCachedBlocks();
             schedule(this::tick, TICK_MS);
         }
     }
 
-    private void received(LeaderMessage message) {
-        follower.received(message);
+    private void received(MasterMessage message) {
+        receiver.received(message);
         if (!isBroadcastScheduled) {
             broadcast();
         }
     }
 
     private void broadcast() {
-        isBroadcastScheduled = !follower.isStopped() && !copy.tryBroadcast();
+        isBroadcastScheduled = !receiver.isStopped() && !copy.tryBroadcast();
         if (isBroadcastScheduled) {
             schedule(this::broadcast, BROADCAST_RETRY_MS);
         }
@@ -117,13 +117,13 @@ final class GrpcLink implements MasterLink, Follower.Transport {
 
     @Override
     public void stop() {
-        follower.stop();
+        receiver.stop();
         copy.cancel();
         var ended = new CompletableFuture<@Nullable Void>();
         try {
             loop.execute(() -> {
                 try {
-                    follower.disconnect();
+                    receiver.disconnect();
                     copy.close();
                 } finally {
                     timers.forEach(timer -> timer.cancel(false));
@@ -137,65 +137,65 @@ final class GrpcLink implements MasterLink, Follower.Transport {
     }
 
     @Override
-    public Leader leader() {
-        return follower.leader();
+    public Master master() {
+        return receiver.master();
     }
 
     @Override
-    public Follower.Link link() {
-        return follower.link();
+    public FeedReceiver.Link link() {
+        return receiver.link();
     }
 
     @Override
     public @Nullable ReplicationChain upstream() {
-        return follower.upstream();
+        return receiver.upstream();
     }
 
     @Override
     public boolean isCaughtUp() {
-        return follower.isCaughtUp();
+        return receiver.isCaughtUp();
     }
 
     @Override
-    public boolean hasLeadersData() {
-        return follower.hasLeadersData();
+    public boolean hasMasterData() {
+        return receiver.hasMasterData();
     }
 
     @Override
     public boolean mayReplace() {
-        return follower.mayReplace();
+        return receiver.mayReplace();
     }
 
     @Override
     public boolean hasReplaced() {
-        return leader().mayReplace()
-                && link() == Follower.Link.CONNECTED
+        return master().mayReplace()
+                && link() == FeedReceiver.Link.CONNECTED
                 && (data.recovery().writer() == null || data.journal().file().durable() > 0);
     }
 
     @Override
     public void replaced() {
-        follower.replaced();
+        receiver.replaced();
     }
 
     @Override
     public long heardAtNs() {
-        return follower.heardAtNs();
+        return receiver.heardAtNs();
     }
 
     @Override
     public long downSinceNs() {
-        return follower.downSinceNs();
+        return receiver.downSinceNs();
     }
 
     @Override
     public String linkError() {
-        return follower.linkError();
+        return receiver.linkError();
     }
 
     @Override
     public long syncBytes() {
-        return follower.syncBytes();
+        return receiver.syncBytes();
     }
 
     @Override
@@ -211,16 +211,16 @@ final class GrpcLink implements MasterLink, Follower.Transport {
 
     private void acknowledge() {
         isAckQueued.set(false);
-        follower.acknowledge();
+        receiver.acknowledge();
     }
 
     @Override
-    public void connect(Leader leader) {
-        current = new Connections(leader);
+    public void connect(Master master) {
+        current = new Connections(master);
     }
 
     @Override
-    public void send(FollowerMessage message) {
+    public void send(ReplicaMessage message) {
         if (current != null) {
             current.send(message);
         }
@@ -250,22 +250,23 @@ final class GrpcLink implements MasterLink, Follower.Transport {
         }
     }
 
-    /// One attempt to follow the leader. The leader may send the stream from the event loop that runs its commands.
-    /// So a standby connection is opened first, on which it sends heartbeats while a command blocks that loop.
+    /// One attempt to follow the master. The master may send the stream from the event loop that runs its
+    /// commands. So a standby connection is opened first, on which it sends heartbeats while a command blocks that
+    /// loop.
     private final class Connections {
-        private final Leader leader;
+        private final Master master;
         private final List<ManagedChannel> channels = new ArrayList<>();
-        private @Nullable FollowerMessage hello;
-        private @Nullable ClientCallStreamObserver<FollowerMessage> up;
+        private @Nullable ReplicaMessage hello;
+        private @Nullable ClientCallStreamObserver<ReplicaMessage> up;
 
-        /// The newest acknowledgement, while the leader does not read. It makes the earlier ones needless.
-        private @Nullable FollowerMessage unsentAck;
+        /// The newest acknowledgement, while the master does not read. It makes the earlier ones needless.
+        private @Nullable ReplicaMessage unsentAck;
 
-        Connections(Leader leader) {
-            this.leader = leader;
+        Connections(Master master) {
+            this.master = master;
         }
 
-        void send(FollowerMessage message) {
+        void send(ReplicaMessage message) {
             if (up != null) {
                 unsentAck = message;
                 sendAck();
@@ -273,7 +274,7 @@ final class GrpcLink implements MasterLink, Follower.Transport {
                 hello = message;
                 var request =
                         StandbyRequest.newBuilder().setNodeId(message.getHello().getNodeId());
-                open(peers.to(leader.host(), leader.port()))
+                open(peers.to(master.host(), master.port()))
                         .standby(request.build(), new Receiver<>(_ -> standbyHeartbeat()));
             }
         }
@@ -298,14 +299,14 @@ final class GrpcLink implements MasterLink, Follower.Transport {
         }
 
         private void standbyHeartbeat() {
-            follower.leaderIsAlive();
+            receiver.masterIsAlive();
             if (up == null) {
-                openStream(peers.forReplication(leader.host(), leader.port()));
+                openStream(peers.forReplication(master.host(), master.port()));
             }
         }
 
         private void openStream(NettyChannelBuilder builder) {
-            up = (ClientCallStreamObserver<FollowerMessage>)
+            up = (ClientCallStreamObserver<ReplicaMessage>)
                     open(builder).stream(new Receiver<>(GrpcLink.this::received));
             up.onNext(Objects.requireNonNull(hello));
         }
@@ -314,16 +315,16 @@ final class GrpcLink implements MasterLink, Follower.Transport {
             // Operators search the log for these words.
             var reason = (PeerErrors.isDenied(broken) ? "Unable to AUTH to MASTER: " : "") + PeerErrors.reason(broken);
             if (PeerErrors.isOtherServer(broken)
-                    && follower.isNamedByAddress()
+                    && receiver.isNamedByAddress()
                     && !data.state().isClusterEnabled()) {
-                follower.disconnect();
+                receiver.disconnect();
                 onRedisServer.accept(GrpcLink.this);
             } else if (up == null && PeerErrors.isNotOffered(broken)) {
-                openStream(peers.forData(leader.host(), leader.port()));
+                openStream(peers.forData(master.host(), master.port()));
             } else if (PeerErrors.isMisconfigured(broken)) {
-                follower.retryLater(reason);
+                receiver.retryLater(reason);
             } else {
-                follower.retry(reason);
+                receiver.retry(reason);
             }
         }
 
@@ -341,7 +342,7 @@ final class GrpcLink implements MasterLink, Follower.Transport {
             }
 
             private boolean isCurrent() {
-                return current == Connections.this && !follower.isStopped();
+                return current == Connections.this && !receiver.isStopped();
             }
 
             @Override
@@ -366,7 +367,7 @@ final class GrpcLink implements MasterLink, Follower.Transport {
             @Override
             public void onCompleted() {
                 if (isCurrent()) {
-                    follower.reconnect();
+                    receiver.reconnect();
                 }
             }
         }

@@ -5,11 +5,11 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.netty.channel.SingleThreadEventLoop;
 import io.redpoll.node.bus.Outbox;
 import io.redpoll.node.consensus.Feed;
-import io.redpoll.node.consensus.FollowerProgress;
+import io.redpoll.node.consensus.ReplicaProgress;
 import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.Publication;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A node that follows this one: drives a [Feed] over a gRPC stream.
 ///
-/// A thread of this object greets the follower and sends the snapshot. After that, only the event loop of the
+/// A thread of this object greets the replica and sends the snapshot. After that, only the event loop of the
 /// connection sends, at most once in each of its turns. While gRPC's buffer is full, nothing is sent. So memory use
 /// has three parts, and each is bounded: gRPC's buffer; the journal (a reader that falls too far behind loses its
 /// position); and the records that writers add to a snapshot (see [SnapshotSender]).
@@ -35,7 +35,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
     private final Feeds feeds;
     private final Hello hello;
     private final String host;
-    private final ServerCallStreamObserver<LeaderMessage> down;
+    private final ServerCallStreamObserver<MasterMessage> down;
     private final SingleThreadEventLoop loop;
     private final Runnable onAck;
     private final Feed feed;
@@ -63,7 +63,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
     private volatile boolean isClosed;
     private long timeoutNs;
 
-    /// @param host address of the follower: the one that it announces, otherwise that of the connection
+    /// @param host address of the replica: the one that it announces, otherwise that of the connection
     /// @param loop the event loop of the connection
     /// @param onAck run by the event loop after each acknowledgement
     GrpcReplica(
@@ -72,7 +72,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
             Feed.Term term,
             Hello hello,
             String host,
-            ServerCallStreamObserver<LeaderMessage> down,
+            ServerCallStreamObserver<MasterMessage> down,
             SingleThreadEventLoop loop,
             Runnable onAck) {
         this.data = data;
@@ -111,7 +111,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
         return hello.getNeverElected();
     }
 
-    FollowerProgress progress() {
+    ReplicaProgress progress() {
         return feed.progress();
     }
 
@@ -164,7 +164,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
         onAck.run();
     }
 
-    /// Queues a published message for the follower. Its order relative to the journal is not defined. Never blocks;
+    /// Queues a published message for the replica. Its order relative to the journal is not defined. Never blocks;
     /// safe for any thread.
     void say(Publication publication) {
         if (!isOnline()) {
@@ -183,7 +183,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     @Override
-    public void send(LeaderMessage message) {
+    public void send(MasterMessage message) {
         down.onNext(message);
     }
 
@@ -241,7 +241,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
             end("the connection was lost");
         } else {
             LOG.log(Level.SEVERE, "Replication to " + name() + " failed", failure);
-            end("an internal error of the leader");
+            end("an internal error of the master");
         }
     }
 
@@ -259,7 +259,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
         }
     }
 
-    /// The task would keep the follower's request in the heap, which is not charged any more.
+    /// The task would keep the replica's request in the heap, which is not charged any more.
     private void cancelWake() {
         var pending = nextWake;
         if (pending != null) {
@@ -289,7 +289,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
         loop.executeAfterEventLoopIteration(endTurn);
     }
 
-    /// The follower does not acknowledge these messages, so they do not postpone the next heartbeat.
+    /// The replica does not acknowledge these messages, so they do not postpone the next heartbeat.
     private void sendPublications() {
         for (int count = 0; count < PUBLICATIONS_PER_TURN_MAX && down.isReady(); count++) {
             var next = publications.poll();
@@ -297,7 +297,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
                 hasWarned.set(false);
                 return;
             }
-            down.onNext(LeaderMessage.newBuilder().setPublication(next).build());
+            down.onNext(MasterMessage.newBuilder().setPublication(next).build());
         }
         wake();
     }
@@ -322,7 +322,7 @@ final class GrpcReplica implements Replica, Feed.Transport {
                 down.onCompleted();
             }
         } catch (StatusRuntimeException | IllegalStateException | RejectedExecutionException gone) {
-            // The follower has disconnected, so there is nobody to notify.
+            // The replica has disconnected, so there is nobody to notify.
         }
     }
 

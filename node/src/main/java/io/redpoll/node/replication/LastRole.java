@@ -1,6 +1,6 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.journal.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,12 +18,13 @@ import org.jspecify.annotations.Nullable;
 /// rewritten 127.0.0.1 6380
 /// ```
 ///
-/// @param ledEpoch the last epoch that this node led; 0 for none
-/// @param following the leader that this node followed; null if this node was the leader
+/// @param masterEpoch the last epoch in which this node was the master; 0 for none
+/// @param following the master that this node followed; null if this node was the master
 /// @param configured the value of `replicaof` that the next start gets, unless an operator wants another role
 /// @param rewritten a second such value, which CONFIG REWRITE has written to a file that may be overridden or restored
 /// @param hasSentinels whether sentinels have watched this node
-record LastRole(long ledEpoch, @Nullable Leader following, String configured, String rewritten, boolean hasSentinels) {
+record LastRole(
+        long masterEpoch, @Nullable Master following, String configured, String rewritten, boolean hasSentinels) {
     static final String FILE = "last-role";
 
     private static final String HEAD = "redpoll-last-role 1";
@@ -46,7 +47,7 @@ record LastRole(long ledEpoch, @Nullable Leader following, String configured, St
             var last = lines[lines.length - 2];
             return new LastRole(
                     Long.parseLong(after("led", lines[1])),
-                    leader(after("following", lines[2])),
+                    master(after("following", lines[2])),
                     configured,
                     last.startsWith(REWRITTEN) ? after(REWRITTEN, last) : configured,
                     lines[4].equals(SENTINELS)); // earlier versions did not write this line
@@ -62,12 +63,12 @@ record LastRole(long ledEpoch, @Nullable Leader following, String configured, St
         return line.substring(name.length()).strip();
     }
 
-    private static @Nullable Leader leader(String text) {
+    private static @Nullable Master master(String text) {
         if (text.isEmpty()) {
             return null;
         }
         var words = text.split(" ", -1);
-        return new Leader(
+        return new Master(
                 "", words[0], Integer.parseInt(words[1]), words[2].equals("psync"), Boolean.parseBoolean(words[3]));
     }
 
@@ -76,12 +77,12 @@ record LastRole(long ledEpoch, @Nullable Leader following, String configured, St
     }
 
     private String text() {
-        var leader = following;
-        return HEAD + "\nled " + ledEpoch + "\nfollowing"
-                + (leader == null
+        var master = following;
+        return HEAD + "\nled " + masterEpoch + "\nfollowing"
+                + (master == null
                         ? ""
-                        : " " + leader.host() + " " + leader.port() + " " + (leader.usesPsync() ? "psync" : "grpc")
-                                + " " + leader.mayReplace())
+                        : " " + master.host() + " " + master.port() + " " + (master.usesPsync() ? "psync" : "grpc")
+                                + " " + master.mayReplace())
                 + "\nconfigured " + configured + "\n" + (hasSentinels ? SENTINELS + "\n" : "")
                 + (rewritten.equals(configured) ? "" : REWRITTEN + " " + rewritten + "\n");
     }

@@ -18,7 +18,7 @@ final class LostWritesCheck {
 
     private final LocalData data;
     private final NodeIdentity identity;
-    private final LeaderlessPause pause;
+    private final FailoverPause pause;
 
     /// The end of the journal after the restart; null if there is nothing to check.
     private volatile @Nullable Position start;
@@ -27,7 +27,7 @@ final class LostWritesCheck {
     private volatile boolean wasEmpty;
     private volatile String newerReplica = "";
 
-    LostWritesCheck(LocalData data, NodeIdentity identity, LeaderlessPause pause) {
+    LostWritesCheck(LocalData data, NodeIdentity identity, FailoverPause pause) {
         this.data = data;
         this.identity = identity;
         this.pause = pause;

@@ -3,7 +3,7 @@ package io.redpoll.node.replication;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.platform.net.HostLookups;
@@ -31,7 +31,7 @@ final class MasterConnection implements AutoCloseable {
     /// @param plain a socket that is not connected yet; another thread can close it to cancel the attempt
     /// @param tls encrypts the connection if `tls-replication` is on
     /// @param timeoutMs the timeout for connecting and for each reply
-    MasterConnection(OutgoingSocket plain, Leader master, ReplicationConfig config, TlsContext tls, int timeoutMs)
+    MasterConnection(OutgoingSocket plain, Master master, ReplicationConfig config, TlsContext tls, int timeoutMs)
             throws IOException {
         this.plain = plain;
         try {

@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.consensus.Follower;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.FeedReceiver;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.node.journal.Journal;
 import org.jspecify.annotations.Nullable;
@@ -13,16 +13,16 @@ sealed interface MasterLink permits GrpcLink, PsyncLink {
     /// Stops the link. Returns when nothing more will be applied.
     void stop();
 
-    Leader leader();
+    Master master();
 
-    Follower.Link link();
+    FeedReceiver.Link link();
 
     /// Whether the link already goes to this master, so that nothing has to change.
-    default boolean suits(Leader target) {
-        return leader().isAt(target) && (!target.mayReplace() || mayReplace());
+    default boolean suits(Master target) {
+        return master().isAt(target) && (!target.mayReplace() || mayReplace());
     }
 
-    /// The source of the journal that this node passes on to its own followers; null while it receives none.
+    /// The source of the journal that this node passes on to its own replicas; null while it receives none.
     @Nullable
     ReplicationChain upstream();
 
@@ -30,7 +30,7 @@ sealed interface MasterLink permits GrpcLink, PsyncLink {
     boolean isCaughtUp();
 
     /// Whether it has ever been connected to the master.
-    boolean hasLeadersData();
+    boolean hasMasterData();
 
     /// Whether the master's data may replace the data here, whatever that is. Never true once this node has received
     /// the master's data.

@@ -2,9 +2,9 @@ package io.redpoll.node.replication;
 
 import io.netty.channel.EventLoopGroup;
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.consensus.Follower;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.FeedReceiver;
 import io.redpoll.node.consensus.Lease;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.platform.net.EventLoops;
 import io.redpoll.proto.peer.PeerChannels;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class MasterLinks implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(MasterLinks.class.getName());
 
-    /// The minimum timeout for a silent leader. An idle leader sends a heartbeat once a second.
+    /// The minimum timeout for a silent master. An idle master sends a heartbeat once a second.
     private static final long SILENCE_MS_MIN = 2_500;
 
     private static final long SILENCE_MS_MAX = 5_000;
@@ -35,7 +35,7 @@ final class MasterLinks implements AutoCloseable {
     private final RedisMasters redisMasters;
     private final Lease lease;
     private final DataLossPolicy dataLoss;
-    private final EventLoopGroup followerLoop =
+    private final EventLoopGroup replicaLoop =
             EventLoops.make(1, Thread.ofPlatform().name("follower").daemon().factory());
 
     private volatile Consumer<Publication> onSaid = said -> {};
@@ -75,7 +75,7 @@ final class MasterLinks implements AutoCloseable {
     }
 
     /// Creates a link, but does not start it. There must be no current link.
-    MasterLink open(Leader master) {
+    MasterLink open(Master master) {
         MasterLink opened;
         data.recovery().missingWrites().beforeFollowing();
         if (master.mayReplace()) {
@@ -91,22 +91,22 @@ final class MasterLinks implements AutoCloseable {
         return opened;
     }
 
-    private GrpcLink openGrpc(Leader master) {
+    private GrpcLink openGrpc(Master master) {
         long timeoutMs = TimeUnit.SECONDS.toMillis(config.get().timeoutSeconds());
-        var settings = new Follower.Settings(
+        var settings = new FeedReceiver.Settings(
                 self.host(),
                 self.peerPort(),
                 config.get().priority() == 0,
                 Math.clamp(timeoutMs, SILENCE_MS_MIN, SILENCE_MS_MAX),
                 timeoutMs);
-        var copy = new FollowerData(data, dataLoss, said -> onSaid.accept(said));
+        var copy = new ReplicaData(data, dataLoss, said -> onSaid.accept(said));
         return new GrpcLink(
                 data,
                 copy,
                 peers,
-                followerLoop.next(),
+                replicaLoop.next(),
                 redisMasters::switchToPsync,
-                transport -> new Follower(
+                transport -> new FeedReceiver(
                         copy,
                         transport,
                         data.journal(),
@@ -158,6 +158,6 @@ final class MasterLinks implements AutoCloseable {
     /// Lets the thread that all links share end soon. The links must already be closed.
     @Override
     public void close() {
-        var ignored = followerLoop.shutdownGracefully(); // gRPC may still be closing a connection
+        var ignored = replicaLoop.shutdownGracefully(); // gRPC may still be closing a connection
     }
 }

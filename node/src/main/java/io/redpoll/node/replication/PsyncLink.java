@@ -2,8 +2,8 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.consensus.Follower;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.FeedReceiver;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.node.dispatch.MasterStreamApplier;
 import io.redpoll.node.journal.EpochTable;
@@ -65,11 +65,11 @@ final class PsyncLink implements MasterLink {
     private final DataLossPolicy dataLoss;
     private final Thread thread;
 
-    private volatile Leader leader;
-    private volatile Follower.Link link = Follower.Link.CONNECT;
+    private volatile Master master;
+    private volatile FeedReceiver.Link link = FeedReceiver.Link.CONNECT;
     private volatile boolean stopped;
     private volatile boolean caughtUp;
-    private volatile boolean hasLeadersData;
+    private volatile boolean hasMasterData;
 
     /// Whether REPLICAOF has named this master and no connection to it has succeeded since.
     private volatile boolean isNamedAnew;
@@ -103,16 +103,16 @@ final class PsyncLink implements MasterLink {
 
     /// @param caughtUp whether the data here is complete, though possibly old
     /// @param position the position up to which this node has the data of a Redis server
-    PsyncLink(RedisMasters shared, Leader leader, boolean caughtUp, RedisPosition position, DataLossPolicy dataLoss) {
+    PsyncLink(RedisMasters shared, Master master, boolean caughtUp, RedisPosition position, DataLossPolicy dataLoss) {
         this.dataLoss = dataLoss;
         this.shared = shared;
         this.data = shared.data();
-        this.leader = leader;
-        this.isNamedAnew = leader.mayReplace();
+        this.master = master;
+        this.isNamedAnew = master.mayReplace();
         this.caughtUp = caughtUp;
         this.position = position;
         this.replicationId = position.replicationId();
-        this.hasLeadersData = position.isKnown();
+        this.hasMasterData = position.isKnown();
         this.epoch = data.journal().epochs().epoch();
         this.client = shared.client();
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
@@ -149,14 +149,14 @@ final class PsyncLink implements MasterLink {
         try {
             socket.close();
         } catch (IOException e) {
-            LOG.log(Level.FINE, "Closing the connection to {0} failed", leader);
+            LOG.log(Level.FINE, "Closing the connection to {0} failed", master);
         }
     }
 
     private void run() {
         try {
             while (!stopped) {
-                link = Follower.Link.CONNECTING;
+                link = FeedReceiver.Link.CONNECTING;
                 try {
                     follow();
                 } catch (SocketTimeoutException e) {
@@ -165,7 +165,7 @@ final class PsyncLink implements MasterLink {
                     warnOnce(ErrorText.of(e));
                 } catch (RuntimeException e) {
                     if (!(e instanceof IllegalStateException) && !lastWarning.equals(ErrorText.of(e))) {
-                        LOG.log(Level.SEVERE, "Replication from " + leader + " has met a bug in Redpoll", e);
+                        LOG.log(Level.SEVERE, "Replication from " + master + " has met a bug in Redpoll", e);
                     }
                     position = RedisPosition.NONE; // the same bytes would fail again
                     if (data.recovery().missingWrites().any()) {
@@ -188,10 +188,10 @@ final class PsyncLink implements MasterLink {
         closeConnection();
         buffer.clear();
         client.begin(0); // frees an open transaction
-        if (link == Follower.Link.CONNECTED) {
+        if (link == FeedReceiver.Link.CONNECTED) {
             downSinceNs = data.time().nowNs();
         }
-        link = Follower.Link.CONNECT;
+        link = FeedReceiver.Link.CONNECT;
     }
 
     private void pause() {
@@ -205,7 +205,7 @@ final class PsyncLink implements MasterLink {
     private void warnOnce(String reason) {
         if (!stopped && !lastWarning.equals(reason)) {
             lastWarning = reason;
-            LOG.log(Level.WARNING, "Not replicating from {0}, trying again: {1}", new Object[] {leader, reason});
+            LOG.log(Level.WARNING, "Not replicating from {0}, trying again: {1}", new Object[] {master, reason});
         }
     }
 
@@ -220,7 +220,7 @@ final class PsyncLink implements MasterLink {
             return;
         }
         try (var open =
-                new MasterConnection(plain, leader, config, shared.tls(), Math.min(CONNECT_MS_MAX, timeoutMs))) {
+                new MasterConnection(plain, master, config, shared.tls(), Math.min(CONNECT_MS_MAX, timeoutMs))) {
             var kind = open.ask("REPLCONF", SyncCommands.HAS_KEYS, "1");
             if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS)) {
                 shared.switchToGrpc(this, kind.startsWith("+"));
@@ -260,12 +260,12 @@ final class PsyncLink implements MasterLink {
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: {0} accepted a partial resynchronization from offset {1}",
-                    new Object[] {leader, Long.toString(known.offset())});
+                    new Object[] {master, Long.toString(known.offset())});
             linked();
         } else if (words[0].equals("+FULLRESYNC") && words.length >= 3 && words[2].matches("[0-9]{1,18}")) {
-            link = Follower.Link.SYNC;
+            link = FeedReceiver.Link.SYNC;
             syncBytes = 0;
-            LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0} with PSYNC", leader);
+            LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0} with PSYNC", master);
             replaceAll(open, new RedisPosition(words[1], Long.parseLong(words[2]), 0));
             linked();
         } else {
@@ -276,8 +276,8 @@ final class PsyncLink implements MasterLink {
     private void linked() {
         client.begin(position.database());
         replicationId = position.replicationId();
-        link = Follower.Link.CONNECTED;
-        hasLeadersData = true;
+        link = FeedReceiver.Link.CONNECTED;
+        hasMasterData = true;
         isNamedAnew = false;
         caughtUp = true;
         lastWarning = "";
@@ -310,7 +310,7 @@ final class PsyncLink implements MasterLink {
         }
         position = next.after(0, database.get());
         LOG.log(Level.INFO, "MASTER <-> REPLICA sync: {0} keys as of offset {1} of {2}", new Object[] {
-            Long.toString(data.keys()), Long.toString(next.offset()), leader
+            Long.toString(data.keys()), Long.toString(next.offset()), master
         });
     }
 
@@ -372,10 +372,10 @@ final class PsyncLink implements MasterLink {
                 && !mayReplace()
                 && data.keys() > 0
                 && !next.replicationId().equals(replicationId)
-                && !dataLoss.allowsReplacement(leader, "it is empty", () -> stopped)) {
+                && !dataLoss.allowsReplacement(master, "it is empty", () -> stopped)) {
             throw new IOException(
                     "it has no data, perhaps because it lost it in a restart. The %d keys here are kept. REPLICAOF %s %d here replaces them; REPLICAOF NO ONE here makes this node the master"
-                            .formatted(data.keys(), leader.host(), leader.port()));
+                            .formatted(data.keys(), master.host(), master.port()));
         }
     }
 
@@ -495,23 +495,23 @@ final class PsyncLink implements MasterLink {
     /// This node is the source of its own journal, and begins a new epoch with each full resynchronization.
     @Override
     public @Nullable ReplicationChain upstream() {
-        return link == Follower.Link.CONNECTED ? new ReplicationChain(epoch, List.of()) : null;
+        return link == FeedReceiver.Link.CONNECTED ? new ReplicationChain(epoch, List.of()) : null;
     }
 
     @Override
-    public Leader leader() {
-        return leader;
+    public Master master() {
+        return master;
     }
 
     @Override
-    public Follower.Link link() {
+    public FeedReceiver.Link link() {
         return link;
     }
 
     /// As in Redis, nothing changes if the new master is the one to which this node is already connected.
     @Override
-    public boolean suits(Leader target) {
-        return leader.isAt(target) && (link == Follower.Link.CONNECTED || !target.mayReplace() || mayReplace());
+    public boolean suits(Master target) {
+        return master.isAt(target) && (link == FeedReceiver.Link.CONNECTED || !target.mayReplace() || mayReplace());
     }
 
     @Override
@@ -520,8 +520,8 @@ final class PsyncLink implements MasterLink {
     }
 
     @Override
-    public boolean hasLeadersData() {
-        return hasLeadersData;
+    public boolean hasMasterData() {
+        return hasMasterData;
     }
 
     @Override
@@ -531,14 +531,14 @@ final class PsyncLink implements MasterLink {
 
     @Override
     public boolean hasReplaced() {
-        return leader.mayReplace()
-                && link == Follower.Link.CONNECTED
+        return master.mayReplace()
+                && link == FeedReceiver.Link.CONNECTED
                 && (data.recovery().writer() == null || data.journal().file().durable() > 0);
     }
 
     @Override
     public void replaced() {
-        leader = leader.withoutReplacing();
+        master = master.withoutReplacing();
     }
 
     @Override

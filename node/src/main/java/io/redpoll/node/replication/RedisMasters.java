@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.dispatch.MasterStreamApplier;
 import io.redpoll.node.journal.Disk;
@@ -44,7 +44,7 @@ final class RedisMasters implements AutoCloseable {
     private final RandomGenerator random;
     private final Feeds feeds;
     private final BooleanSupplier isMonitoredReplica;
-    private final BiConsumer<MasterLink, Leader> found;
+    private final BiConsumer<MasterLink, Master> found;
 
     private volatile TlsContext tls = new TlsContext();
     private volatile long nextSwitchNs;
@@ -67,7 +67,7 @@ final class RedisMasters implements AutoCloseable {
             RandomGenerator random,
             Feeds feeds,
             BooleanSupplier isMonitoredReplica,
-            BiConsumer<MasterLink, Leader> found) {
+            BiConsumer<MasterLink, Master> found) {
         this.data = data;
         this.identity = identity;
         this.self = self;
@@ -87,7 +87,7 @@ final class RedisMasters implements AutoCloseable {
     /// Creates a link that resumes where the last link ended, if nothing was written or deleted here since.
     ///
     /// @param caughtUp whether the data here is complete, though possibly old
-    synchronized PsyncLink link(Leader master, boolean caughtUp, DataLossPolicy dataLoss) {
+    synchronized PsyncLink link(Master master, boolean caughtUp, DataLossPolicy dataLoss) {
         var journal = data.journal();
         boolean isUnchanged = journal.end() == end
                 && journal.epochs().equals(epochs)
@@ -97,7 +97,7 @@ final class RedisMasters implements AutoCloseable {
 
     /// Switches a link from gRPC to PSYNC, because the master is a Redis server.
     void switchToPsync(MasterLink link) {
-        var master = link.mayReplace() ? link.leader() : link.leader().withoutReplacing();
+        var master = link.mayReplace() ? link.master() : link.master().withoutReplacing();
         replace(link, master.asRedisServer());
     }
 
@@ -111,13 +111,13 @@ final class RedisMasters implements AutoCloseable {
             return;
         }
         nextSwitchNs = nowNs + SWITCH_INTERVAL_NS_MIN;
-        var master = link.leader();
-        var node = Leader.at(master.host(), master.port());
+        var master = link.master();
+        var node = Master.at(master.host(), master.port());
         replace(link, master.mayReplace() || hasKeys ? node : node.withoutReplacing());
     }
 
     /// On another thread, because stopping a link waits for the link's own thread.
-    private void replace(MasterLink link, Leader master) {
+    private void replace(MasterLink link, Master master) {
         Thread.ofVirtual().name("master-link").start(() -> found.accept(link, master));
     }
 

@@ -70,7 +70,7 @@ public final class ReplicaWaits {
         }
     }
 
-    /// Called when this node is not the leader any more, so that no replica will send acknowledgements.
+    /// Called when this node is not the master any more, so that no replica will send acknowledgements.
     void endAll(CommandException reason) {
         for (var wait : waits) {
             wait.end(reason);

@@ -31,7 +31,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// REPLICAOF, ROLE, WAIT and similar commands: who leads, who follows, and waiting until replicas have a write.
+/// REPLICAOF, ROLE, WAIT and similar commands: the roles of nodes, and waiting until replicas have a write.
 public final class ReplicationCommands implements Family {
     private static final Logger LOG = Logger.getLogger(ReplicationCommands.class.getName());
     private static final int PORT_MAX = 65_535;
@@ -43,7 +43,7 @@ public final class ReplicationCommands implements Family {
 
     /// @param told called with the master that REPLICAOF named, so that CONFIG GET and CONFIG REWRITE show it
     /// @param background runs changes of the role, which may wait for the disk
-    /// @param isWatched whether sentinels decide who leads
+    /// @param isWatched whether sentinels decide which node is the master
     public ReplicationCommands(
             ShardMember member, Consumer<Optional<HostAndPort>> told, Executor background, BooleanSupplier isWatched) {
         this.member = member;
@@ -62,8 +62,8 @@ public final class ReplicationCommands implements Family {
             .since("5.0.0", "O(1)")
             .by(this::replicaof);
 
-    /// Replies with OK when the node follows the new master, or leads (NO ONE). The master's data replaces the data
-    /// here.
+    /// Replies with OK when the node follows the new master, or is the master (NO ONE). The master's data replaces
+    /// the data here.
     ///
     /// Redis's sentinels send it in a transaction: then the reply is sent at once, and the client's next command
     /// waits instead.
@@ -71,7 +71,7 @@ public final class ReplicationCommands implements Family {
         if (member.data().state().isClusterEnabled()) {
             throw CommandException.REPLICAOF_IN_CLUSTER;
         }
-        if (member.failover().state() != Failover.State.NO_FAILOVER && member.follower() == null) {
+        if (member.failover().state() != Failover.State.NO_FAILOVER && member.masterLink() == null) {
             throw CommandException.error("REPLICAOF not allowed while failing over.");
         }
         if (call.at(1).is("NO") && call.at(2).is("ONE")) {
@@ -201,7 +201,7 @@ public final class ReplicationCommands implements Family {
         if (member.failover().state() != Failover.State.NO_FAILOVER) {
             throw failoverInProgress();
         }
-        if (!member.isLeading()) {
+        if (!member.isMaster()) {
             throw CommandException.error("FAILOVER is not valid when server is a replica.");
         }
         if (isWatched.getAsBoolean()) {
@@ -265,14 +265,14 @@ public final class ReplicationCommands implements Family {
             }
             return;
         }
-        var follower = member.follower();
-        offset = follower == null ? offset : follower.offset(member.data().journal());
+        var link = member.masterLink();
+        offset = link == null ? offset : link.offset(member.data().journal());
         var master = member.shownMaster();
         reply.array(5);
         reply.bulk("slave");
         reply.bulk(master.host());
         reply.integer(master.port());
-        reply.bulk(follower == null ? "connect" : follower.link().word());
+        reply.bulk(link == null ? "connect" : link.link().word());
         reply.integer(offset);
     }
 
@@ -288,7 +288,7 @@ public final class ReplicationCommands implements Family {
     void waitReplicas(Call call) {
         long replicas = call.longAt(1);
         long timeoutMs = call.timeoutMsAt(2);
-        if (!member.isLeading()) {
+        if (!member.isMaster()) {
             throw CommandException.WAIT_ON_REPLICA;
         }
         int have = member.feeds().received(written(call));
@@ -318,7 +318,7 @@ public final class ReplicationCommands implements Family {
             throw CommandException.NOT_POSITIVE;
         }
         long timeoutMs = call.timeoutMsAt(3);
-        if (!member.isLeading()) {
+        if (!member.isMaster()) {
             throw CommandException.WAITAOF_ON_REPLICA;
         }
         if (local > 0 && !member.data().recovery().isAppendOnly()) {

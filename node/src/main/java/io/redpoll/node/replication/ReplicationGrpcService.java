@@ -8,10 +8,10 @@ import io.redpoll.node.config.HostAndPort;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.peer.PeerConnection;
 import io.redpoll.proto.peer.Right;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.Refusal;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.proto.rpc.StandbyHeartbeat;
 import io.redpoll.proto.rpc.StandbyRequest;
@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// Accepts the streams of followers: each gets a [GrpcReplica], or a refusal. Called on the event loop of the
+/// Accepts the streams of replicas: each gets a [GrpcReplica], or a refusal. Called on the event loop of the
 /// connection.
 public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     /// How many bytes gRPC buffers before a feed has to wait: several parts of a large value, so that one part is sent
@@ -42,13 +42,13 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
     }
 
     @Override
-    public StreamObserver<FollowerMessage> stream(StreamObserver<LeaderMessage> observer) {
-        var down = (ServerCallStreamObserver<LeaderMessage>) observer;
+    public StreamObserver<ReplicaMessage> stream(StreamObserver<MasterMessage> observer) {
+        var down = (ServerCallStreamObserver<MasterMessage>) observer;
         int count = streamCount.incrementAndGet();
         var up = new Up(down, PeerConnection.current());
         Context.current().addListener(over -> up.leave(), Runnable::run);
         down.setOnReadyThreshold(count <= LARGE_BUFFERS_MAX ? UNDER_WAY_BYTES : UNDER_WAY_BYTES / 8);
-        // With a handler, sending to a follower that has disconnected is not an error.
+        // With a handler, sending to a replica that has disconnected is not an error.
         down.setOnCancelHandler(up::gone);
         down.setOnReadyHandler(up::ready);
         if (count > 2 * Feeds.REPLICAS_MAX) {
@@ -79,8 +79,8 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
         }
     }
 
-    private final class Up implements StreamObserver<FollowerMessage> {
-        private final ServerCallStreamObserver<LeaderMessage> down;
+    private final class Up implements StreamObserver<ReplicaMessage> {
+        private final ServerCallStreamObserver<MasterMessage> down;
         private final PeerConnection peer;
 
         /// The call, and the thread that handles its first message. The stream counts until both have ended.
@@ -90,13 +90,13 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
         private volatile boolean isGone;
         private volatile @Nullable GrpcReplica feed;
 
-        Up(ServerCallStreamObserver<LeaderMessage> down, PeerConnection peer) {
+        Up(ServerCallStreamObserver<MasterMessage> down, PeerConnection peer) {
             this.down = down;
             this.peer = peer;
         }
 
         @Override
-        public void onNext(FollowerMessage message) {
+        public void onNext(ReplicaMessage message) {
             if (message.hasHello() && !hasHello && users.compareAndSet(1, 2)) {
                 hasHello = true;
                 Thread.startVirtualThread(() -> {
@@ -130,7 +130,7 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
             var refusal = denial == null ? member.admit(hello, host) : member.refusal(denial);
             var admitted = refusal == null ? member.feed(hello, host, down, peer.eventLoop()) : null;
             if (admitted == null) {
-                refuse(refusal == null ? member.refusal("not the leader") : refusal);
+                refuse(refusal == null ? member.refusal("not the master") : refusal);
                 return;
             }
             feed = admitted;
@@ -148,7 +148,7 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
         }
 
         private void refuse(Refusal refusal) {
-            down.onNext(LeaderMessage.newBuilder().setRefusal(refusal).build());
+            down.onNext(MasterMessage.newBuilder().setRefusal(refusal).build());
             down.onCompleted();
         }
 
@@ -163,7 +163,7 @@ public final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImp
             isGone = true;
             var feeding = feed;
             if (feeding != null) {
-                feeding.end("the follower has disconnected");
+                feeding.end("the replica has disconnected");
             }
         }
 

@@ -2,7 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.JournalConfig;
-import io.redpoll.node.consensus.Follower;
+import io.redpoll.node.consensus.FeedReceiver;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
 import java.util.concurrent.TimeUnit;
@@ -32,45 +32,45 @@ public final class ReplicationSection implements InfoSection {
         if (!isMaster) {
             writeLink(to);
         }
-        writeFollowers(to);
+        writeReplicas(to);
         writeJournal(to);
     }
 
     private void writeLink(InfoLines to) {
-        var follower = member.follower();
+        var link = member.masterLink();
         var config = member.config();
         var master = member.shownMaster();
         to.line("master_host", master.host());
         to.line("master_port", master.port());
-        if (follower == null) {
+        if (link == null) {
             to.line("master_link_status", "down");
         } else {
-            writeLink(follower, to);
+            writeLink(link, to);
         }
         to.line("slave_priority", config.priority());
         to.line("slave_read_only", 1);
         to.line("replica_announced", config.isAnnounced());
     }
 
-    private void writeLink(MasterLink follower, InfoLines to) {
-        var link = follower.link();
-        boolean up = link == Follower.Link.CONNECTED;
+    private void writeLink(MasterLink link, InfoLines to) {
+        var state = link.link();
+        boolean up = state == FeedReceiver.Link.CONNECTED;
         to.line("master_link_status", up ? "up" : "down");
-        to.line("master_last_io_seconds_ago", up ? secondsSince(follower.heardAtNs()) : -1);
-        to.line("master_sync_in_progress", link == Follower.Link.SYNC);
-        long offset = follower.offset(member.data().journal());
+        to.line("master_last_io_seconds_ago", up ? secondsSince(link.heardAtNs()) : -1);
+        to.line("master_sync_in_progress", state == FeedReceiver.Link.SYNC);
+        long offset = link.offset(member.data().journal());
         to.line("slave_read_repl_offset", offset);
         to.line("slave_repl_offset", offset);
-        if (link == Follower.Link.SYNC) {
-            to.line("master_sync_read_bytes", follower.syncBytes());
+        if (state == FeedReceiver.Link.SYNC) {
+            to.line("master_sync_read_bytes", link.syncBytes());
         }
         if (!up) {
-            to.line("master_link_down_since_seconds", secondsSince(follower.downSinceNs()));
-            to.line("master_link_down_reason", follower.linkError().replaceAll("\\p{Cntrl}", " "));
+            to.line("master_link_down_since_seconds", secondsSince(link.downSinceNs()));
+            to.line("master_link_down_reason", link.linkError().replaceAll("\\p{Cntrl}", " "));
         }
     }
 
-    private void writeFollowers(InfoLines to) {
+    private void writeReplicas(InfoLines to) {
         var feeds = member.feeds().all();
         var config = member.config();
         to.line("connected_slaves", feeds.size());

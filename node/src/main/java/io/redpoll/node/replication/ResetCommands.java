@@ -109,7 +109,7 @@ public final class ResetCommands implements Family {
     }
 
     private @Nullable String refusalForKeys() {
-        if (member.isLeading()) {
+        if (member.isMaster()) {
             return deleteOldCopies.apply(ShardMember.HAS_KEYS);
         }
         boolean awaitsElection = member.data().state().slots().isMaster();

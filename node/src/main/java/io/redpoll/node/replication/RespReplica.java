@@ -158,7 +158,7 @@ final class RespReplica implements Replica {
             end("the node stops");
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "The full resynchronization of " + name() + " failed", e);
-            end("an internal error of the leader");
+            end("an internal error of the master");
         } finally {
             home.fullSyncPermits().release();
         }

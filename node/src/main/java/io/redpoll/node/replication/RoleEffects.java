@@ -2,8 +2,8 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.node.consensus.Follower;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.FeedReceiver;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.ShardAssignment;
 import io.redpoll.node.consensus.ShardRole;
 import io.redpoll.node.consensus.StrictGate;
@@ -12,8 +12,8 @@ import java.io.IOException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Carries out the effects of a change of this node's role on clients, on its followers, and on the link to its master.
-/// Used under the lock of [ShardMember].
+/// Carries out the effects of a change of this node's role on clients, on its replicas, and on the link to its
+/// master. Used under the lock of [ShardMember].
 ///
 /// Outside a cluster, clients are disconnected when the sentinels make this node step down, promote it, or give it
 /// another master, because many clients ask the sentinels for the master only when they connect. Redis Sentinel sends
@@ -27,8 +27,8 @@ final class RoleEffects implements ShardRole.Node {
     private final ReplicaWaits waits;
     private final StrictGate gate;
     private final WriteLease writeLease;
-    private final LeaderlessPause leaderlessPause;
-    private final MasterLinks master;
+    private final FailoverPause failoverPause;
+    private final MasterLinks links;
     private final ServingChecks checks;
     private final Runnable disconnectClients;
     private final ShardRole role;
@@ -36,8 +36,9 @@ final class RoleEffects implements ShardRole.Node {
     private final StandaloneRole standalone;
     private final LostWritesCheck lostWrites;
 
-    /// The master that this node followed last, even if an election has ended the link; null if it has led since.
-    private @Nullable Leader lastMaster;
+    /// The master that this node followed last, even if an election has ended the link; null if it has been the
+    /// master since.
+    private @Nullable Master lastMaster;
 
     private boolean wasLogEdited;
 
@@ -50,8 +51,8 @@ final class RoleEffects implements ShardRole.Node {
             ReplicaWaits waits,
             StrictGate gate,
             WriteLease writeLease,
-            LeaderlessPause leaderlessPause,
-            MasterLinks master,
+            FailoverPause failoverPause,
+            MasterLinks links,
             ServingChecks checks,
             StandaloneRole standalone,
             LostWritesCheck lostWrites,
@@ -63,8 +64,8 @@ final class RoleEffects implements ShardRole.Node {
         this.waits = waits;
         this.gate = gate;
         this.writeLease = writeLease;
-        this.leaderlessPause = leaderlessPause;
-        this.master = master;
+        this.failoverPause = failoverPause;
+        this.links = links;
         this.checks = checks;
         this.standalone = standalone;
         this.lostWrites = lostWrites;
@@ -85,54 +86,52 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public boolean isFollowing() {
-        return master.current() != null;
+        return links.current() != null;
     }
 
     @Override
     public boolean isInFullSync() {
-        var following = master.current();
-        return following != null && following.link() == Follower.Link.SYNC;
+        var following = links.current();
+        return following != null && following.link() == FeedReceiver.Link.SYNC;
     }
 
     @Override
     public boolean isCaughtUp() {
-        return master.isCaughtUp()
-                && !lostWrites.isStillEmpty()
-                && !data.state().is(ServingState.ENDING);
+        return links.isCaughtUp() && !lostWrites.isStillEmpty() && !data.state().is(ServingState.ENDING);
     }
 
     @Override
     public void caughtUp(boolean is) {
-        master.caughtUp(is);
+        links.caughtUp(is);
     }
 
     @Override
     public void holdCommands() {
-        leaderlessPause.begin();
-        if (role.isLeading()) { // it steps down next
+        failoverPause.begin();
+        if (role.isMaster()) { // it steps down next
             disconnectClients.run();
         }
     }
 
     @Override
     public void promised() {
-        holdCommandsWithoutLeader();
+        holdCommandsWithoutMaster();
     }
 
     @Override
     public void awaitWrites() {
-        leaderlessPause.steppedDown();
+        failoverPause.steppedDown();
         data.awaitWrites();
     }
 
     @Override
-    public void leadershipEnded(long leadership, String reason) {
+    public void masterPeriodEnded(long masterPeriod, String reason) {
         boolean isReplicated = feeds.wasReceived(data.journal().end());
-        gate.steppedDown(leadership, isReplicated);
+        gate.steppedDown(masterPeriod, isReplicated);
         if (!isReplicated) {
             writeLease.giveUp();
         }
-        feeds.endAll("the leader stepped down: " + reason);
+        feeds.endAll("the master stepped down: " + reason);
         waits.endAll(CommandException.UNBLOCKED);
         data.dispatch().endWaiting();
     }
@@ -147,7 +146,7 @@ final class RoleEffects implements ShardRole.Node {
 
     @Override
     public void beforeEpoch(long epoch) throws IOException {
-        data.recovery().missingWrites().beforeLeading();
+        data.recovery().missingWrites().beforeBecomingMaster();
         if (data.recovery().missingWrites().any()) {
             respReplicas.end(HAS_OTHER_DATA);
             feeds.endAll(HAS_OTHER_DATA);
@@ -177,19 +176,19 @@ final class RoleEffects implements ShardRole.Node {
     }
 
     @Override
-    public void leads() {
+    public void becameMaster() {
         lastMaster = null;
         data.dispatch().lookAgain();
-        leaderlessPause.end();
+        failoverPause.end();
     }
 
     @Override
     public void stopFollowing() {
-        master.stop();
+        links.stop();
     }
 
     @Override
-    public void follow(Leader target) throws IOException {
+    public void follow(Master target) throws IOException {
         if (lastMaster == null || !lastMaster.isAt(target)) {
             disconnectClients.run();
         }
@@ -197,37 +196,38 @@ final class RoleEffects implements ShardRole.Node {
     }
 
     /// Follows a master that no sentinel has chosen, as for REPLICAOF.
-    void followAndKeepClients(Leader target) throws IOException {
+    void followAndKeepClients(Master target) throws IOException {
         lastMaster = target;
-        var following = master.current();
+        var following = links.current();
         if (following != null && following.suits(target)) {
             return;
         }
-        if (role.isLeading()) {
+        if (role.isMaster()) {
             role.stepDown("this node is to follow " + target);
         }
-        master.stop();
-        standalone.remember(role.ledEpoch(), target);
-        data.state().restrict(ServingState.FOLLOWER);
+        links.stop();
+        standalone.remember(role.masterEpoch(), target);
+        data.state().restrict(ServingState.REPLICA);
         data.state().master(target.host() + ":" + target.port());
-        var opened = master.open(target);
+        var opened = links.open(target);
         checks.checkStaleness();
-        holdCommandsWithoutLeader();
+        holdCommandsWithoutMaster();
         opened.start();
     }
 
-    /// Holds commands back while this node does not know who leads, and lets them continue when it does.
-    void holdCommandsWithoutLeader() {
-        if (role.isLeading()) {
+    /// Holds commands back while this node does not know which node is the master, and lets them continue when it
+    /// does.
+    void holdCommandsWithoutMaster() {
+        if (role.isMaster()) {
             return; // a pause may still be in progress
         }
         boolean isUnknown = data.state().isClusterEnabled()
-                ? assignment.isLeaderUnknown(data.state().slots())
-                : master.current() == null;
+                ? assignment.isMasterUnknown(data.state().slots())
+                : links.current() == null;
         if (isUnknown) {
-            leaderlessPause.begin();
+            failoverPause.begin();
         } else {
-            leaderlessPause.end();
+            failoverPause.end();
         }
     }
 

@@ -4,7 +4,7 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.StrictConfig.Durability;
-import io.redpoll.node.consensus.Follower;
+import io.redpoll.node.consensus.FeedReceiver;
 import io.redpoll.node.consensus.StrictAgreement;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -42,8 +42,8 @@ final class ServingChecks {
 
     private volatile boolean wasCurrent;
 
-    /// The last time that a leader in strict mode had both enough replicas and its own append-only file. After a full
-    /// resynchronization, the file must be rewritten first.
+    /// The last time that a master in strict mode had both enough replicas and its own append-only file. After a
+    /// full resynchronization, the file must be rewritten first.
     private volatile long connectedAtNs;
 
     /// The last time that enough of these replicas were also voters.
@@ -67,7 +67,7 @@ final class ServingChecks {
         return member.data().time().nowNs();
     }
 
-    /// Restarts the grace period in which a new leader's replicas can connect.
+    /// Restarts the grace period in which a new master's replicas can connect.
     void epochBegan() {
         connectedAtNs = nowNs();
         completeAtNs = connectedAtNs;
@@ -89,12 +89,12 @@ final class ServingChecks {
     }
 
     void checkStaleness() {
-        var following = member.follower();
+        var following = member.masterLink();
         setIf(
                 ServingState.STALE,
-                !member.isLeading()
+                !member.isMaster()
                         && (!config.get().servesStaleData() || dataLoss.refusesReads())
-                        && (following == null || following.link() != Follower.Link.CONNECTED));
+                        && (following == null || following.link() != FeedReceiver.Link.CONNECTED));
     }
 
     private void checkReplicas() {
@@ -102,7 +102,7 @@ final class ServingChecks {
         boolean areFew = now.replicasToWrite() > 0
                 && now.lagSecondsMax() > 0
                 && member.feeds().good(now.lagSecondsMax(), nowNs()) < now.replicasToWrite();
-        setIf(ServingState.FEW_REPLICAS, member.isLeading() && (areFew || lacksReplicasWithRoom()));
+        setIf(ServingState.FEW_REPLICAS, member.isMaster() && (areFew || lacksReplicasWithRoom()));
     }
 
     /// In strict mode, a write that too few replicas can store would hold back all later replies, also those to reads.
@@ -118,9 +118,9 @@ final class ServingChecks {
         long nowNs = nowNs();
         boolean isSavedHere = now.durability() == Durability.MEMORY
                 || member.data().journal().file().hasFile();
-        boolean needsNone = !now.isStrict() || !member.isLeading();
+        boolean needsNone = !now.isStrict() || !member.isMaster();
         var quorum = member.feeds().quorum();
-        if (needsNone || (isSavedHere && quorum.answeringFollowers(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
+        if (needsNone || (isSavedHere && quorum.answeringReplicas(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
             connectedAtNs = nowNs;
         }
         if (needsNone || (isSavedHere && quorum.answeringVoters(nowNs - SILENCE_NS_MAX, now) >= now.replicas())) {
@@ -150,7 +150,7 @@ final class ServingChecks {
         return wasCurrent;
     }
 
-    /// The time since this node last led or was linked to its master, or else since its start.
+    /// The time since this node was last the master or linked to its master, or else since its start.
     long linkDownMs() {
         return member.hasWholeData() ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - currentAtNs));
     }
@@ -162,7 +162,7 @@ final class ServingChecks {
 
     /// Whether replies can be sent in strict mode, for INFO.
     String strictState() {
-        if (!member.isLeading()) {
+        if (!member.isMaster()) {
             return "replica";
         }
         if (member.data().state().is(ServingState.NO_QUORUM)) {

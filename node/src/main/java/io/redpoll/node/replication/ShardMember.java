@@ -10,11 +10,11 @@ import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.consensus.EpochTables;
-import io.redpoll.node.consensus.Follower;
+import io.redpoll.node.consensus.FeedReceiver;
 import io.redpoll.node.consensus.JournalGate;
-import io.redpoll.node.consensus.Leader;
 import io.redpoll.node.consensus.Lease;
 import io.redpoll.node.consensus.LeaseGate;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.consensus.ShardRole;
 import io.redpoll.node.consensus.StrictAgreement;
@@ -32,9 +32,9 @@ import io.redpoll.proto.rpc.FollowRequest;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.LeadReply;
 import io.redpoll.proto.rpc.LeadRequest;
-import io.redpoll.proto.rpc.LeaderMessage;
 import io.redpoll.proto.rpc.LeaseRequest;
 import io.redpoll.proto.rpc.LeaseTerms;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PauseReply;
 import io.redpoll.proto.rpc.PauseRequest;
@@ -61,12 +61,12 @@ import java.util.logging.Logger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// This node as a member of its shard: a leader with followers, or a follower.
+/// This node as a member of its shard: a master with replicas, or a replica.
 ///
 /// All changes of the role are made here, one at a time, under this object's monitor. They are caused by the sentinels'
 /// calls ([ShardService]), a new cluster map, REPLICAOF, or the start of the node. [ShardRole] decides, and
-/// [RoleEffects] carries out the decision. A change may wait for the disk and for a follower's thread, so event loops
-/// only read the state, which needs no lock. The class is long because all these changes share that monitor.
+/// [RoleEffects] carries out the decision. A change may wait for the disk and for a replica's thread, so event
+/// loops only read the state, which needs no lock. The class is long because all these changes share that monitor.
 public final class ShardMember implements AutoCloseable {
     static final String HAS_KEYS = "CLUSTER RESET can't be called with master nodes containing keys";
 
@@ -95,7 +95,7 @@ public final class ShardMember implements AutoCloseable {
     private final Feeds feeds = new Feeds();
     private final RespReplicas respReplicas;
     private final ReplicaWaits waits;
-    private final LeaderlessPause leaderlessPause;
+    private final FailoverPause failoverPause;
     private final StrictAgreement agreement;
     private final StrictGate gate;
     private final Lease lease;
@@ -103,7 +103,7 @@ public final class ShardMember implements AutoCloseable {
     private final WriteLease writeLease;
     private final LeaseGate leaseGate;
     private final RedisMasters redisMasters;
-    private final MasterLinks master;
+    private final MasterLinks links;
     private final ShardRole role;
     private final RoleEffects effects;
     private final StandaloneRole standalone;
@@ -149,8 +149,8 @@ public final class ShardMember implements AutoCloseable {
                 },
                 journal,
                 () -> data.recovery().isAppendOnly());
-        leaderlessPause = new LeaderlessPause(state, data.dispatch().pauses(), timer);
-        lostWrites = new LostWritesCheck(data, identity, leaderlessPause);
+        failoverPause = new FailoverPause(state, data.dispatch().pauses(), timer);
+        lostWrites = new LostWritesCheck(data, identity, failoverPause);
         standalone = new StandaloneRole(identity, data, config, directory, disk);
         agreement = new StrictAgreement(
                 feeds.quorum(), journal, () -> standalone.hasSentinels() || hasSentinels.getAsBoolean(), data.time());
@@ -171,9 +171,9 @@ public final class ShardMember implements AutoCloseable {
                 config,
                 () -> standalone.hasSentinels() || hasSentinels.getAsBoolean(),
                 () -> gate.config().isStrict());
-        master = new MasterLinks(data, identity, self, peers, config, redisMasters, lease, dataLoss);
+        links = new MasterLinks(data, identity, self, peers, config, redisMasters, lease, dataLoss);
         checks = new ServingChecks(this, config, gate::config, agreement, dataLoss);
-        var here = Leader.node(identity.nodeId(), self.host(), self.peerPort());
+        var here = Master.node(identity.nodeId(), self.host(), self.peerPort());
         effects = new RoleEffects(
                 data,
                 feeds,
@@ -181,8 +181,8 @@ public final class ShardMember implements AutoCloseable {
                 waits,
                 gate,
                 writeLease,
-                leaderlessPause,
-                master,
+                failoverPause,
+                links,
                 checks,
                 standalone,
                 lostWrites,
@@ -190,12 +190,12 @@ public final class ShardMember implements AutoCloseable {
                 node -> new ShardRole(node, identity, here, journal, state, agreement, lease, random));
         role = effects.role();
         admission =
-                new FeedAdmission(role, identity, self, data, feeds, master::current, hasSentinels, this::acknowledged);
+                new FeedAdmission(role, identity, self, data, feeds, links::current, hasSentinels, this::acknowledged);
         feeds.upstream(admission::upstream);
         failover = new Failover(this, peers);
         feeds.quorum()
                 .voters(nodeId -> effects.assignment().isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
-        journal.file().onDurable(position -> master.durableMoved());
+        journal.file().onDurable(position -> links.durableMoved());
     }
 
     /// Sets how links to Redis servers are encrypted if `tls-replication` is on.
@@ -203,9 +203,9 @@ public final class ShardMember implements AutoCloseable {
         redisMasters.tls(context);
     }
 
-    /// Sets the listener for messages that are published on the leader of this node.
+    /// Sets the listener for messages that are published on the master of this node.
     public void onSaid(Consumer<Publication> listener) {
-        master.onSaid(listener);
+        links.onSaid(listener);
     }
 
     /// Sets the listener for changes of the role outside a cluster. It must not wait, and may ask its argument for the
@@ -259,7 +259,7 @@ public final class ShardMember implements AutoCloseable {
     /// @param loaded what was found on disk; null without an append-only file
     public synchronized void start(@Nullable AofLoadResult loaded) throws IOException {
         startFiles = StartFiles.of(loaded, data, identity, gate.config());
-        master.caughtUp(startFiles.areComplete());
+        links.caughtUp(startFiles.areComplete());
         if (loaded != null && loaded.edited()) {
             effects.noteEditedLog();
         }
@@ -268,19 +268,19 @@ public final class ShardMember implements AutoCloseable {
             standalone.resume(role, effects, loaded, gate.config());
             if (!standalone.hasSentinels()) {
                 writeLease.forgetTerms();
-            } else if (loaded == null && role.isLeading()) {
+            } else if (loaded == null && role.isMaster()) {
                 lostWrites.begin();
             }
         }
     }
 
     /// Called when the master turns out to be of the other kind (Redpoll node or Redis server).
-    private synchronized void replaceLink(MasterLink former, Leader found) {
-        if (master.current() != former) {
+    private synchronized void replaceLink(MasterLink former, Master found) {
+        if (links.current() != former) {
             return;
         }
         try {
-            master.stop();
+            links.stop();
             effects.followAndKeepClients(found);
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "Cannot follow " + found + ": writing this node's role to disk failed", e);
@@ -293,7 +293,7 @@ public final class ShardMember implements AutoCloseable {
         var reply = role.promise(request).toBuilder();
         if (!EpochTables.otherShard(data.journal().epochs(), identity.shardId()).isEmpty()) {
             reply.setFilePosition(Position.getDefaultInstance()).clearKeys(); // the data is that of a former shard
-        } else if (master.current() == null) {
+        } else if (links.current() == null) {
             startFiles
                     .endIfUnchanged(data, identity)
                     .or(this::endOfWritesIfNeeded)
@@ -301,7 +301,7 @@ public final class ShardMember implements AutoCloseable {
         }
         return reply.setReplicaPriority(priority())
                 .setStrict(agreement.replicas() > 0)
-                .setLeaderSilenceMs(lease.silenceMs())
+                .setMasterSilenceMs(lease.silenceMs())
                 .setLease(LeaseRequest.newBuilder().setFromNs(data.time().nowNs()))
                 .build();
     }
@@ -309,7 +309,7 @@ public final class ShardMember implements AutoCloseable {
     /// Empty if the journal's end, and whether this node is caught up, already tell the sentinels what it has.
     private Optional<Position> endOfWritesIfNeeded() {
         var end = data.endOfWrites();
-        boolean isEnding = data.state().is(ServingState.ENDING) && master.isCaughtUp();
+        boolean isEnding = data.state().is(ServingState.ENDING) && links.isCaughtUp();
         return isEnding || !end.equals(data.position()) ? Optional.of(end) : Optional.empty();
     }
 
@@ -319,12 +319,12 @@ public final class ShardMember implements AutoCloseable {
         return configured != 0 && data.state().is(ServingState.DISK_FULL) ? Integer.MAX_VALUE : configured;
     }
 
-    synchronized LeadReply lead(LeadRequest request) throws IOException {
+    synchronized LeadReply becomeMaster(LeadRequest request) throws IOException {
         if (request.hasLeaseTerms()) {
             writeLease.terms(request.getLeaseTerms());
         }
-        var reply = role.lead(request);
-        if (reply.getLeading()) {
+        var reply = role.becomeMaster(request);
+        if (reply.getPromoted()) {
             electedAtNs = data.time().nowNs();
             if (request.hasLease()) {
                 leaseGranted(request.getLease());
@@ -333,10 +333,10 @@ public final class ShardMember implements AutoCloseable {
         return reply;
     }
 
-    /// Whether this node leads because of an election that has ended less than this time ago.
+    /// Whether this node is the master because of an election that has ended less than this time ago.
     boolean wasElectedWithin(long ns) {
         var atNs = electedAtNs;
-        return isLeading() && atNs != null && data.time().nowNs() - atNs < ns;
+        return isMaster() && atNs != null && data.time().nowNs() - atNs < ns;
     }
 
     void leaseTerms(LeaseTerms terms) {
@@ -345,7 +345,7 @@ public final class ShardMember implements AutoCloseable {
     }
 
     void leaseGranted(LeaseRequest request) {
-        if (role.isLeading()) {
+        if (role.isMaster()) {
             writeLease.granted(request.getFromNs());
             leaseGate.release();
         }
@@ -368,7 +368,7 @@ public final class ShardMember implements AutoCloseable {
                     .setReason("it is not a new node, and may belong to another master. If not, send it REPLICAOF")
                     .build();
         }
-        effects.follow(Leader.at(request.getLeaderHost(), request.getLeaderPort()));
+        effects.follow(Master.at(request.getMasterHost(), request.getMasterPort()));
         return FollowReply.newBuilder().setFollowing(true).build();
     }
 
@@ -400,8 +400,10 @@ public final class ShardMember implements AutoCloseable {
         if (Integer.toUnsignedLong(request.getMilliseconds()) > PAUSE_MS_MAX) {
             return "a pause may last at most " + PAUSE_MS_MAX + " ms";
         }
-        if (!role.isLeading(request.getEpoch())) {
-            return role.isLeading() ? "this node leads in epoch " + role.ledEpoch() : "this node does not lead";
+        if (!role.isMaster(request.getEpoch())) {
+            return role.isMaster()
+                    ? "this node is the master in epoch " + role.masterEpoch()
+                    : "this node is not the master";
         }
         // This pause would replace that of FAILOVER, and writes would continue while the replica takes over.
         return failover.state() == Failover.State.NO_FAILOVER ? null : "a FAILOVER is in progress";
@@ -409,7 +411,7 @@ public final class ShardMember implements AutoCloseable {
 
     /// Why this node is not linked to its master; empty if it is, or if it has none.
     String linkError() {
-        var following = master.current();
+        var following = links.current();
         return following == null ? "" : following.linkError();
     }
 
@@ -417,10 +419,10 @@ public final class ShardMember implements AutoCloseable {
     /// its result.
     boolean awaitsElection() {
         long epoch = data.journal().epochs().epoch();
-        boolean hasMaster = role.isLeading() || master.current() != null;
+        boolean hasMaster = role.isMaster() || links.current() != null;
         return !hasMaster
                 && epoch > 0
-                && epoch == role.ledEpoch()
+                && epoch == role.masterEpoch()
                 && !data.state().isClusterEnabled();
     }
 
@@ -434,8 +436,8 @@ public final class ShardMember implements AutoCloseable {
 
     /// The status without the number of keys, which takes longer to count.
     StatusReply.Builder status() {
-        boolean leading = role.isLeading();
-        var following = master.current();
+        boolean isMaster = role.isMaster();
+        var following = links.current();
         var directives = config.get();
         return StatusReply.newBuilder()
                 .setReplicaPriority(priority())
@@ -443,12 +445,12 @@ public final class ShardMember implements AutoCloseable {
                 .setUnannounced(!directives.isAnnounced())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
-                .setRole(leading ? Role.LEADER : Role.FOLLOWER)
+                .setRole(isMaster ? Role.MASTER : Role.REPLICA)
                 .setPromisedEpoch(identity.promisedEpoch())
                 .setPosition(data.position())
                 .setDurableOffset(data.journal().file().durable())
-                .setLeaderId(
-                        following == null ? withoutLeader() : following.leader().id())
+                .setMasterId(
+                        following == null ? withoutMaster() : following.master().id())
                 .setHost(self.host())
                 .setPort(self.port())
                 .setPeerPort(self.peerPort())
@@ -456,28 +458,29 @@ public final class ShardMember implements AutoCloseable {
                 .setNewerReplica(lostWrites.newerReplica())
                 .setInFullSync(effects.isInFullSync())
                 .setClusterEnabled(data.state().isClusterEnabled())
-                .setLinkUp(following != null && following.link() == Follower.Link.CONNECTED)
-                .setStrictReplicas(leading ? agreement.replicas() : 0)
-                .setStrictWaiting(leading && !agreement.isReached())
+                .setLinkUp(following != null && following.link() == FeedReceiver.Link.CONNECTED)
+                .setStrictReplicas(isMaster ? agreement.replicas() : 0)
+                .setStrictWaiting(isMaster && !agreement.isReached())
                 .setVotersVersion(agreement.version())
                 .setLeaseMs(writeLease.durationMs())
                 .setValidityFactor(directives.validityFactor())
-                .setMissedLeader(
-                        !checks.wasCurrent() && !hasWholeData() && (following == null || !following.hasLeadersData()));
+                .setMissedMaster(
+                        !checks.wasCurrent() && !hasWholeData() && (following == null || !following.hasMasterData()));
     }
 
     /// Returns this node's id if it [waits for an election][#awaitsElection()], and has promised no newer epoch;
     /// otherwise empty. Sentinels that have lost their state elect such a node.
-    private String withoutLeader() {
-        return awaitsElection() && role.ledEpoch() == identity.promisedEpoch() ? identity.nodeId() : "";
+    private String withoutMaster() {
+        return awaitsElection() && role.masterEpoch() == identity.promisedEpoch() ? identity.nodeId() : "";
     }
 
     // Changes of the cluster map.
 
-    /// Follows the master that the map names, if that is another node. The map alone never makes this node the leader.
+    /// Follows the master that the map names, if that is another node. The map alone never makes this node the
+    /// master.
     public synchronized void mapChanged(SlotMap map) {
         effects.assignment().apply(map);
-        effects.holdCommandsWithoutLeader();
+        effects.holdCommandsWithoutMaster();
         gate.release(); // a replica may have become a voter
     }
 
@@ -488,19 +491,19 @@ public final class ShardMember implements AutoCloseable {
         if (data.state().slots().shardOfNode(identity.nodeId()) != null) {
             return "this node was added to a cluster again";
         }
-        if (role.isLeading()) {
+        if (role.isMaster()) {
             role.stepDown("this node leaves the cluster");
             if (data.keys() > 0) {
                 return HAS_KEYS;
             }
         }
-        master.stop();
+        links.stop();
         try (var buffer = new ReassemblyBuffer();
                 var nothing = new FullSync(data, 0, EpochTable.EMPTY, buffer, 0, () -> false)) {
             nothing.replace();
         }
         identity.leave();
-        master.caughtUp(false);
+        links.caughtUp(false);
         return null;
     }
 
@@ -508,18 +511,18 @@ public final class ShardMember implements AutoCloseable {
 
     /// REPLICAOF: follows the server at an address, whatever data is here. Waits for the disk.
     synchronized void replicaOf(String host, int port) throws IOException {
-        effects.followAndKeepClients(Leader.at(host, port));
+        effects.followAndKeepClients(Master.at(host, port));
     }
 
-    /// REPLICAOF NO ONE: becomes the leader in a new epoch, and no longer waits for the sentinels that watched this
-    /// node before.
+    /// REPLICAOF NO ONE: becomes the master in a new epoch, and no longer waits for the sentinels that watched
+    /// this node before.
     synchronized void promoteMyself() throws IOException {
         standalone.rememberSentinels(false);
         writeLease.forgetTerms();
         gate.release();
-        if (!role.isLeading()) {
-            master.stop();
-            role.lead(role.nextEpoch(), role.ownCoordinator());
+        if (!role.isMaster()) {
+            links.stop();
+            role.becomeMaster(role.nextEpoch(), role.ownCoordinator());
         }
     }
 
@@ -529,7 +532,7 @@ public final class ShardMember implements AutoCloseable {
         return failover;
     }
 
-    /// Pauses writes until this node is not the leader any more, or until [#resumeWrites()].
+    /// Pauses writes until this node is not the master any more, or until [#resumeWrites()].
     ///
     /// @return false if the wait for a slow command was cancelled
     boolean pauseWritesForFailover(BooleanSupplier isCancelled) {
@@ -540,7 +543,7 @@ public final class ShardMember implements AutoCloseable {
     /// held replies. Otherwise clients whose replies are still held when this node steps down would get no reply.
     private boolean holdForHandOver(long milliseconds, BooleanSupplier isCancelled) {
         boolean isStrict = gate.config().isStrict();
-        leaderlessPause.pauseWrites(milliseconds, isStrict);
+        failoverPause.pauseWrites(milliseconds, isStrict);
         if (!data.awaitWrites(isCancelled)) {
             return false;
         }
@@ -552,27 +555,28 @@ public final class ShardMember implements AutoCloseable {
     }
 
     void resumeWrites() {
-        leaderlessPause.endPause();
+        failoverPause.endPause();
     }
 
-    /// Leads again after a failed FAILOVER. The epoch must be newer than the one that the replica has promised.
+    /// Becomes the master again after a failed FAILOVER. The epoch must be newer than the one that the replica has
+    /// promised.
     ///
-    /// This node may no longer be the leader when this method is called: a restarted replica may already have
+    /// This node may no longer be the master when this method is called: a restarted replica may already have
     /// reconnected and reported the epoch that it promised, which makes this node step down.
-    synchronized void leadAnew(long epoch) throws IOException {
-        if (role.isLeading() || (master.current() == null && identity.promisedEpoch() < epoch)) {
+    synchronized void becomeMasterAgain(long epoch) throws IOException {
+        if (role.isMaster() || (links.current() == null && identity.promisedEpoch() < epoch)) {
             feeds.endAll("a failover was not completed");
-            role.lead(epoch, role.ownCoordinator());
+            role.becomeMaster(epoch, role.ownCoordinator());
         }
     }
 
-    /// Makes this replica the leader, because its master has received FAILOVER. The request may be repeated.
+    /// Makes this replica the master, because its master has received FAILOVER. The request may be repeated.
     synchronized LeadReply takeOver(TakeOverRequest request) throws IOException {
         boolean hasBegun = data.journal().epochs().starts().stream()
                 .anyMatch(start -> start.epoch() == request.getEpoch()
                         && start.coordinator().equals(request.getCoordinator()));
-        if (hasBegun && role.isLeading()) {
-            return LeadReply.newBuilder().setLeading(true).build();
+        if (hasBegun && role.isMaster()) {
+            return LeadReply.newBuilder().setPromoted(true).build();
         }
         var refusal = refuseTakeOver(request);
         if (refusal != null) {
@@ -585,7 +589,7 @@ public final class ShardMember implements AutoCloseable {
         if (!promise.getGranted()) {
             return LeadReply.newBuilder().setReason(promise.getReason()).build();
         }
-        return role.lead(LeadRequest.newBuilder()
+        return role.becomeMaster(LeadRequest.newBuilder()
                 .setEpoch(request.getEpoch())
                 .setCoordinator(request.getCoordinator())
                 .setIncarnation(promise.getIncarnation())
@@ -607,17 +611,17 @@ public final class ShardMember implements AutoCloseable {
         return request.getEpoch() == role.nextEpoch() ? null : "its next epoch is " + role.nextEpoch();
     }
 
-    /// Follows the node that was told to lead, which has all data of this one.
-    synchronized void followSuccessor(Leader successor) throws IOException {
+    /// Follows the node that was told to become the master, which has all data of this one.
+    synchronized void followSuccessor(Master successor) throws IOException {
         effects.followAndKeepClients(successor);
     }
 
-    // Requests of followers.
+    // Requests of replicas.
 
-    /// Returns the reason why a follower is refused; null if it is accepted. A leader steps down if the follower
-    /// reports a newer epoch, or has writes that the leader has lost.
+    /// Returns the reason why a replica is refused; null if it is accepted. A master steps down if the replica
+    /// reports a newer epoch, or has writes that the master has lost.
     ///
-    /// @param host the follower's address
+    /// @param host the replica's address
     @Nullable
     Refusal admit(Hello hello, String host) {
         if (lostWrites.isOpen()) {
@@ -633,9 +637,9 @@ public final class ShardMember implements AutoCloseable {
 
     /// Makes a restarted master wait for an election if a replica may have newer data.
     private synchronized void checkForLostWrites(Hello hello) {
-        if (role.isLeading() && lostWrites.findsLostWrites(hello)) {
+        if (role.isMaster() && lostWrites.findsLostWrites(hello)) {
             startFiles = StartFiles.of(null, data, identity, gate.config());
-            master.caughtUp(false);
+            links.caughtUp(false);
             effects.holdCommands();
             role.stepDown("a replica may have writes that this node has lost in its restart. The sentinels will elect a"
                     + " master. If there are no sentinels, send REPLICAOF NO ONE to the node with the newest data");
@@ -646,9 +650,9 @@ public final class ShardMember implements AutoCloseable {
         return admission.refusal(reason);
     }
 
-    /// Registers a follower, which the caller then starts; null if this node has just stepped down.
+    /// Registers a replica, which the caller then starts; null if this node has just stepped down.
     synchronized @Nullable GrpcReplica feed(
-            Hello hello, String host, ServerCallStreamObserver<LeaderMessage> down, SingleThreadEventLoop loop) {
+            Hello hello, String host, ServerCallStreamObserver<MasterMessage> down, SingleThreadEventLoop loop) {
         return admission.feed(hello, host, down, loop);
     }
 
@@ -667,7 +671,7 @@ public final class ShardMember implements AutoCloseable {
             leaseGate.tick();
             respReplicas.tick();
             checks.run();
-            var following = master.current();
+            var following = links.current();
             if (following != null && following.hasReplaced()) {
                 noteReplaced(following);
             }
@@ -691,9 +695,9 @@ public final class ShardMember implements AutoCloseable {
     }
 
     private synchronized void noteReplaced(MasterLink following) throws IOException {
-        if (master.current() == following) {
+        if (links.current() == following) {
             following.replaced();
-            standalone.remember(role.ledEpoch(), following.leader());
+            standalone.remember(role.masterEpoch(), following.master());
         }
     }
 
@@ -702,7 +706,7 @@ public final class ShardMember implements AutoCloseable {
         return !isClosed
                 && !data.state().isClusterEnabled()
                 && standalone.expectedMaster() != null
-                && master.isStoppedFor(UNLINKED_NS_MAX);
+                && links.isStoppedFor(UNLINKED_NS_MAX);
     }
 
     /// Connects as after a restart. If that master has become a replica, it names the new one.
@@ -719,19 +723,19 @@ public final class ShardMember implements AutoCloseable {
 
     // State for all callers.
 
-    public boolean isLeading() {
-        return role.isLeading();
+    public boolean isMaster() {
+        return role.isMaster();
     }
 
     /// Whether clients are told that this node is a master. As in Redis, that is also so while it loads its data.
     public boolean isShownAsMaster() {
-        return standalone.isStartingAsMaster() || role.isLeading();
+        return standalone.isStartingAsMaster() || role.isMaster();
     }
 
     /// The master that a replica names to clients, even without a link. Its host is empty if none is known.
-    Leader shownMaster() {
-        var link = master.current();
-        return link != null ? link.leader() : Objects.requireNonNullElse(standalone.expectedMaster(), Leader.at("", 0));
+    Master shownMaster() {
+        var link = links.current();
+        return link != null ? link.master() : Objects.requireNonNullElse(standalone.expectedMaster(), Master.at("", 0));
     }
 
     ShardRole role() {
@@ -740,8 +744,8 @@ public final class ShardMember implements AutoCloseable {
 
     /// The link to the master; null if there is none.
     @Nullable
-    MasterLink follower() {
-        return master.current();
+    MasterLink masterLink() {
+        return links.current();
     }
 
     public Feeds feeds() {
@@ -753,18 +757,19 @@ public final class ShardMember implements AutoCloseable {
         return respReplicas;
     }
 
-    /// Whether this node has all data of the shard: it is the leader, or a follower that is connected to the leader.
+    /// Whether this node has all data of the shard: it is the master, or a replica that is connected to the
+    /// master.
     boolean hasWholeData() {
-        var following = master.current();
-        return role.isLeading() || (following != null && following.link() == Follower.Link.CONNECTED);
+        var following = links.current();
+        return role.isMaster() || (following != null && following.link() == FeedReceiver.Link.CONNECTED);
     }
 
     /// Whether this node is connected to the master with this id, and has a copy of its data.
     public boolean isSyncedWith(String masterId) {
-        var following = master.current();
+        var following = links.current();
         return following != null
-                && following.leader().id().equals(masterId)
-                && following.link() == Follower.Link.CONNECTED
+                && following.master().id().equals(masterId)
+                && following.link() == FeedReceiver.Link.CONNECTED
                 && following.isCaughtUp();
     }
 
@@ -796,10 +801,10 @@ public final class ShardMember implements AutoCloseable {
         return config.get().replicasToWrite();
     }
 
-    /// Whether clients get current data here, at most ten seconds old: on the leader, and on a follower that is or was
-    /// recently connected to it.
+    /// Whether clients get current data here, at most ten seconds old: on the master, and on a replica that is or
+    /// was recently connected to it.
     public boolean isCurrent() {
-        return hasWholeData() || (master.isCaughtUp() && checks.wasCurrentLately());
+        return hasWholeData() || (links.isCaughtUp() && checks.wasCurrentLately());
     }
 
     /// Whether replies can be sent in strict mode, for INFO.
@@ -832,12 +837,12 @@ public final class ShardMember implements AutoCloseable {
     public void close() {
         synchronized (this) {
             isClosed = true;
-            master.stop();
+            links.stop();
             role.close();
             redisMasters.close();
         }
         feeds.endAll("the node stops");
         respReplicas.close();
-        master.close();
+        links.close();
     }
 }

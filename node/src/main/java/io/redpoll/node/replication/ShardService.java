@@ -177,7 +177,7 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
         if (request.hasMap()) {
             maps.accept(request.getMap());
         }
-        answer(reply, () -> member.lead(request));
+        answer(reply, () -> member.becomeMaster(request));
     }
 
     @Override
@@ -190,8 +190,8 @@ public final class ShardService extends ShardGrpc.ShardImplBase {
         answerForShard(
                 request.getShardId(),
                 reply,
-                () -> HostAndPort.isValid(request.getLeaderHost(), request.getLeaderPort())
-                                && (request.getLeaderId().isEmpty() || Ids.isValid(request.getLeaderId()))
+                () -> HostAndPort.isValid(request.getMasterHost(), request.getMasterPort())
+                                && (request.getMasterId().isEmpty() || Ids.isValid(request.getMasterId()))
                         ? member.follow(request)
                         : FollowReply.newBuilder()
                                 .setReason("the address or the ID is invalid")

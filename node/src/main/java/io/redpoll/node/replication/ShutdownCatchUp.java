@@ -86,7 +86,7 @@ public final class ShutdownCatchUp {
 
     private boolean isAnyLagging() {
         long end = member.data().journal().end();
-        return member.isLeading()
+        return member.isMaster()
                 && member.feeds().all().stream().anyMatch(feed -> feed.isOnline() && feed.received() < end);
     }
 

@@ -37,11 +37,11 @@ public final class ShutdownFailover {
     private boolean aborted;
 
     public enum Outcome {
-        /// Another node leads.
+        /// Another node is the master.
         DONE,
         /// Nothing has changed.
         NOT_DONE,
-        /// The shutdown was aborted: this node must keep running, whichever node leads now.
+        /// The shutdown was aborted: this node must keep running, whichever node is the master now.
         ABORTED
     }
 
@@ -62,7 +62,7 @@ public final class ShutdownFailover {
     ///
     /// @param once whether to give up after the first refusal
     public Outcome run(boolean once) throws InterruptedException {
-        if (!member.isLeading()) {
+        if (!member.isMaster()) {
             return Outcome.NOT_DONE;
         }
         long deadlineNs = nowNs() + TimeUnit.SECONDS.toNanos(once ? 0 : timeoutSeconds.getAsInt());
@@ -163,7 +163,7 @@ public final class ShutdownFailover {
     private synchronized boolean awaitReplica(long position, long deadlineNs) throws InterruptedException {
         while (!aborted
                 && nowNs() - deadlineNs < 0
-                && member.isLeading()
+                && member.isMaster()
                 && member.feeds().isAnyNodeOnline()) {
             wait(RETRY_MS);
             if (member.feeds().isAnyNodeAt(position)) {

@@ -8,10 +8,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// Takes a snapshot and sends it to a follower, on a thread that may wait. If writers add too many records to the
-/// snapshot before a slow follower takes them, the feed ends.
+/// Takes a snapshot and sends it to a replica, on a thread that may wait. If writers add too many records to the
+/// snapshot before a slow replica takes them, the feed ends.
 ///
-/// @param timeoutNs how long a follower may not read; no other snapshot can begin meanwhile
+/// @param timeoutNs how long a replica may not read; no other snapshot can begin meanwhile
 record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeoutNs) {
     private static final Logger LOG = Logger.getLogger(SnapshotSender.class.getName());
     private static final int BATCH_BYTES = 256 << 10;
@@ -63,7 +63,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     }
 
     /// Sends the collected bytes, if there are enough for a message. No lock is held, because this may wait for the
-    /// follower.
+    /// replica.
     private void drain(Snapshot snapshot, RespSnapshotEncoder text, int bytesMin) {
         while (awaitRoom(snapshot, text) && text.size() >= bytesMin) {
             var piece = text.take();
@@ -88,7 +88,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
         long beganNs = data.time().nowNs();
         while (!feed.isOver()) {
             if (text.isOverrun()) {
-                feed.end("the follower takes the snapshot too slowly");
+                feed.end("the replica takes the snapshot too slowly");
             } else if (snapshot.isCancelled()) {
                 feed.end("the snapshot was cancelled");
             } else if (replica.isReady()) {
@@ -97,7 +97,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
                 // The command that blocks the event loop may be the one that waits for this snapshot to end.
                 feed.end("a command needs a snapshot of its own");
             } else if (data.time().nowNs() - beganNs > timeoutNs) {
-                feed.end("the follower has not read the snapshot within repl-timeout");
+                feed.end("the replica has not read the snapshot within repl-timeout");
             } else {
                 data.time().parkNs(this, CHECK_NS);
             }

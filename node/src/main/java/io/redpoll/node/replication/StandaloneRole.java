@@ -4,7 +4,7 @@ import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.consensus.EpochTables;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.consensus.ShardRole;
 import io.redpoll.node.journal.AofLoadResult;
@@ -36,7 +36,7 @@ final class StandaloneRole {
     private String rewritten = "";
 
     private volatile @Nullable LastRole last;
-    private volatile @Nullable Leader expectedMaster;
+    private volatile @Nullable Master expectedMaster;
     private volatile boolean isStartingAsMaster;
     private Runnable onRole = () -> {};
 
@@ -60,19 +60,20 @@ final class StandaloneRole {
         return isStartingAsMaster;
     }
 
-    /// The master that this node followed last or will follow first; null if it has led since. Any thread may ask.
+    /// The master that this node followed last or will follow first; null if it has been the master since. Any
+    /// thread may ask.
     @Nullable
-    Leader expectedMaster() {
+    Master expectedMaster() {
         return expectedMaster;
     }
 
-    /// Follows or leads as before the restart, or as the configuration says.
+    /// Becomes a replica or the master as before the restart, or as the configuration says.
     ///
     /// @param loaded what was found on disk; null without an append-only file
     void resume(ShardRole role, RoleEffects node, @Nullable AofLoadResult loaded, StrictConfig strict)
             throws IOException {
         LastRole last;
-        Leader master;
+        Master master;
         synchronized (this) {
             last = LastRole.read(directory, disk);
             this.last = last;
@@ -80,13 +81,13 @@ final class StandaloneRole {
             rewritten = configured;
             master = firstMaster(last, configured);
         }
-        role.hasLed(last == null ? 0 : last.ledEpoch());
+        role.restoreMasterEpoch(last == null ? 0 : last.masterEpoch());
         if (master != null) {
             node.followAndKeepClients(master);
         } else if (last != null && last.following() != null) {
-            role.lead(role.nextEpoch(), role.ownCoordinator());
+            role.becomeMaster(role.nextEpoch(), role.ownCoordinator());
         } else {
-            leadFromConfiguration(role, node, loaded, strict);
+            startAsMaster(role, node, loaded, strict);
         }
         isStartingAsMaster = false;
     }
@@ -98,33 +99,32 @@ final class StandaloneRole {
                 .orElse("");
     }
 
-    /// The leader to follow: the remembered leader, or the configured one if `replicaof` has changed since; null if
-    /// this node must lead.
-    private @Nullable Leader firstMaster(@Nullable LastRole last, String configured) {
+    /// The master to follow: the remembered master, or the configured one if `replicaof` has changed since; null
+    /// if this node must become the master.
+    private @Nullable Master firstMaster(@Nullable LastRole last, String configured) {
         if (last != null
                 && (last.configured().equals(configured) || last.rewritten().equals(configured))) {
             return last.following();
         }
         return config.get()
                 .master()
-                .map(master -> Leader.at(master.host(), master.port()))
+                .map(master -> Master.at(master.host(), master.port()))
                 .orElse(null);
     }
 
-    private void leadFromConfiguration(
-            ShardRole role, ShardRole.Node node, @Nullable AofLoadResult loaded, StrictConfig strict)
+    private void startAsMaster(ShardRole role, ShardRole.Node node, @Nullable AofLoadResult loaded, StrictConfig strict)
             throws IOException {
-        long epoch = Math.max(1, role.ledEpoch());
+        long epoch = Math.max(1, role.masterEpoch());
         if (identity.promisedEpoch() > epoch) {
             LOG.log(
                     Level.WARNING,
                     "This node accepts no writes, because another node may be the master by now: this node took part in"
                             + " the election for epoch {0}, but was last the master in epoch {1}. Start the sentinels,"
                             + " or send REPLICAOF NO ONE if this node must be the master",
-                    new Object[] {Long.toString(identity.promisedEpoch()), Long.toString(role.ledEpoch())});
+                    new Object[] {Long.toString(identity.promisedEpoch()), Long.toString(role.masterEpoch())});
             return;
         }
-        boolean isOld = endsInAnotherEpoch(role.ledEpoch(), loaded)
+        boolean isOld = endsInAnotherEpoch(role.masterEpoch(), loaded)
                 || (loaded != null && loaded.outdated())
                 || (hasSentinels() && beginsWithRdbFile(loaded));
         if (isOld) {
@@ -136,7 +136,7 @@ final class StandaloneRole {
                     "This node was the master in epoch {0} until it was restarted, and other nodes may have newer data: it serves no"
                             + " writes until the sentinels have elected a master. If there are no sentinels, send"
                             + " REPLICAOF NO ONE to the node with the newest data",
-                    Long.toString(role.ledEpoch()));
+                    Long.toString(role.masterEpoch()));
             node.holdCommands();
             return;
         }
@@ -153,7 +153,7 @@ final class StandaloneRole {
         if (isFromSnapshot || isOld || isMemoryLost) {
             coordinator += EpochTables.FROM_SNAPSHOT;
         }
-        role.lead(epoch, coordinator);
+        role.becomeMaster(epoch, coordinator);
     }
 
     /// Whether this node must wait for an election instead of continuing its epoch. In strict mode, a replica that
@@ -167,11 +167,11 @@ final class StandaloneRole {
         return isOld && loaded != null && loaded.found() && !identity.hasAppointedItself();
     }
 
-    /// Whether the append-only file does not end in the epoch that this node led: the node was killed between a full
-    /// resynchronization and the end of the first rewrite, so that the file has the data from before. Its epoch is
-    /// higher if REPLICAOF has named a master with a lower one.
-    private static boolean endsInAnotherEpoch(long ledEpoch, @Nullable AofLoadResult loaded) {
-        return loaded != null && !loaded.edited() && ledEpoch > 0 && loaded.lastEpoch() != ledEpoch;
+    /// Whether the append-only file does not end in the epoch in which this node was the master: the node was
+    /// killed between a full resynchronization and the end of the first rewrite, so that the file has the data
+    /// from before. Its epoch is higher if REPLICAOF has named a master with a lower one.
+    private static boolean endsInAnotherEpoch(long masterEpoch, @Nullable AofLoadResult loaded) {
+        return loaded != null && !loaded.edited() && masterEpoch > 0 && loaded.lastEpoch() != masterEpoch;
     }
 
     /// Whether the append-only file has no epoch, because it was made from an RDB file of unknown age.
@@ -190,13 +190,13 @@ final class StandaloneRole {
         var now = last;
         return now != null
                 && now.hasSentinels()
-                && now.ledEpoch() != data.journal().epochs().epoch()
+                && now.masterEpoch() != data.journal().epochs().epoch()
                 && !identity.hasAppointedItself();
     }
 
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.
-    synchronized void remember(long led, @Nullable Leader following) throws IOException {
-        save(new LastRole(led, following, configured, rewritten, hasSentinels()));
+    synchronized void remember(long masterEpoch, @Nullable Master following) throws IOException {
+        save(new LastRole(masterEpoch, following, configured, rewritten, hasSentinels()));
         expectedMaster = following;
         if (!data.state().isClusterEnabled()) {
             onRole.run();
@@ -207,7 +207,7 @@ final class StandaloneRole {
     synchronized void rememberSentinels(boolean are) throws IOException {
         var now = last;
         if (now != null && now.hasSentinels() != are) {
-            save(new LastRole(now.ledEpoch(), now.following(), now.configured(), now.rewritten(), are));
+            save(new LastRole(now.masterEpoch(), now.following(), now.configured(), now.rewritten(), are));
         }
     }
 
@@ -222,7 +222,7 @@ final class StandaloneRole {
         }
         var now = last;
         if (now != null) {
-            save(new LastRole(now.ledEpoch(), now.following(), configured, rewritten, now.hasSentinels()));
+            save(new LastRole(now.masterEpoch(), now.following(), configured, rewritten, now.hasSentinels()));
         }
     }
 
@@ -234,7 +234,7 @@ final class StandaloneRole {
     Optional<HostAndPort> master() {
         return Optional.ofNullable(last)
                 .map(LastRole::following)
-                .map(leader -> new HostAndPort(leader.host(), leader.port()));
+                .map(master -> new HostAndPort(master.host(), master.port()));
     }
 
     private void save(LastRole next) throws IOException {

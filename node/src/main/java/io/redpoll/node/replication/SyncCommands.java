@@ -69,7 +69,7 @@ public final class SyncCommands implements Family {
             return;
         }
         if (call.count() > 3 && call.at(3).is("failover")) {
-            throw member.isLeading() ? CommandException.FAILOVER_TO_MASTER : CommandException.FAILOVER_OF_OTHER;
+            throw member.isMaster() ? CommandException.FAILOVER_TO_MASTER : CommandException.FAILOVER_OF_OTHER;
         }
         requireLink();
         long offset = call.longAt(2);

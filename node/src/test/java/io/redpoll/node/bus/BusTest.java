@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A cluster of three nodes: a master with a replica, and another master. No node leads, because publishing does not
-/// need a leader. Shard messages are published on the replica here.
+/// A cluster of three nodes: a master with a replica, and another master. No node is promoted, because publishing
+/// does not need a master. Shard messages are published on the replica here.
 @Tag("slow")
 class BusTest {
     private static final int MASTER = 0;

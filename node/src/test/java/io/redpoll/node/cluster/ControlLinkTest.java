@@ -304,7 +304,7 @@ class ControlLinkTest {
     }
 
     @Test
-    void requestToLeadWithTooManyNodesIsRefused() throws IOException {
+    void promotionWithTooManyNodesIsRefused() throws IOException {
         try (var node = startNode();
                 var peer = new TestPeer(node.port())) {
             var request = LeadRequest.newBuilder().addAllNodes(Collections.nCopies(50_000, "node"));

@@ -15,7 +15,7 @@ public final class JournalConfigs {
     private Verify verify;
     private boolean timestamps;
     private long backlogBytes;
-    private long followerLagBytesMax;
+    private long replicaLagBytesMax;
 
     private JournalConfigs(JournalConfig usual) {
         this.usual = usual;
@@ -27,7 +27,7 @@ public final class JournalConfigs {
         verify = usual.verify();
         timestamps = usual.timestamps();
         backlogBytes = usual.backlogBytes();
-        followerLagBytesMax = usual.followerLagBytesMax();
+        replicaLagBytesMax = usual.replicaLagBytesMax();
     }
 
     public static JournalConfigs in(String directory) {
@@ -78,8 +78,8 @@ public final class JournalConfigs {
         return this;
     }
 
-    public JournalConfigs followerLag(long bytesMax) {
-        followerLagBytesMax = bytesMax;
+    public JournalConfigs replicaLag(long bytesMax) {
+        replicaLagBytesMax = bytesMax;
         return this;
     }
 
@@ -97,6 +97,6 @@ public final class JournalConfigs {
                 verify,
                 timestamps,
                 backlogBytes,
-                followerLagBytesMax);
+                replicaLagBytesMax);
     }
 }

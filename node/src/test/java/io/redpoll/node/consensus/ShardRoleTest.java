@@ -38,8 +38,8 @@ class ShardRoleTest {
     private final NodeIdentity identity;
     private final ServingState state;
     private final ShardRole role;
-    private final List<Boolean> wasLeadingWhenElected = new ArrayList<>();
-    private Runnable lastStepOfFollower = () -> {};
+    private final List<Boolean> wasMasterWhenElected = new ArrayList<>();
+    private Runnable lastStepOfReplica = () -> {};
 
     ShardRoleTest(@TempDir Path directory) throws IOException {
         var random = new Random(1);
@@ -49,7 +49,7 @@ class ShardRoleTest {
         role = new ShardRole(
                 new EmptyNode(),
                 identity,
-                Leader.at("localhost", 1),
+                Master.at("localhost", 1),
                 journal,
                 state,
                 new StrictAgreement(new Quorum(), journal, () -> true, nowNs::get),
@@ -62,9 +62,9 @@ class ShardRoleTest {
         journal.close();
     }
 
-    /// Does what [LeaderCheck] does with a master that it accepts.
+    /// Does what [MasterCheck] does with a master that it accepts.
     private void acceptMasterMeanwhile(String shard, long epoch) {
-        lastStepOfFollower = () -> {
+        lastStepOfReplica = () -> {
             try {
                 identity.join(shard);
                 identity.promise(epoch, "another sentinel");
@@ -86,29 +86,29 @@ class ShardRoleTest {
 
     /// The node disconnects its clients then. A client that has already written to the new master must not be one.
     @Test
-    void theNodeLearnsOfItsElectionOnceAndBeforeItLeads() throws IOException {
+    void nodeLearnsOfItsElectionOnceAndBeforeItIsMaster() throws IOException {
         var request = leadRequest(role.promise(PROMISE));
-        assertTrue(role.lead(request).getLeading());
-        assertTrue(role.lead(request).getLeading());
-        assertEquals(List.of(false), wasLeadingWhenElected);
+        assertTrue(role.becomeMaster(request).getPromoted());
+        assertTrue(role.becomeMaster(request).getPromoted());
+        assertEquals(List.of(false), wasMasterWhenElected);
     }
 
     @Test
-    void theNodeDoesNotLeadDuringItsFinalSnapshot() throws IOException {
+    void nodeRefusesPromotionDuringItsFinalSnapshot() throws IOException {
         var request = leadRequest(role.promise(PROMISE));
 
         state.restrict(ServingState.ENDING);
 
-        assertFalse(role.lead(request).getLeading());
+        assertFalse(role.becomeMaster(request).getPromoted());
     }
 
     @ParameterizedTest
     @CsvSource({"other, 1", "own, 2"})
-    void theNodeDoesNotLead(String shard, long epoch) throws IOException {
+    void nodeDoesNotBecomeMaster(String shard, long epoch) throws IOException {
         var promise = role.promise(PROMISE);
         acceptMasterMeanwhile(shard, epoch);
-        assertFalse(role.lead(leadRequest(promise)).getLeading());
-        assertFalse(role.isLeading());
+        assertFalse(role.becomeMaster(leadRequest(promise)).getPromoted());
+        assertFalse(role.isMaster());
         assertEquals("another sentinel", identity.coordinator());
     }
 
@@ -123,7 +123,7 @@ class ShardRoleTest {
     private final class EmptyNode implements ShardRole.Node {
         @Override
         public void stopFollowing() {
-            lastStepOfFollower.run();
+            lastStepOfReplica.run();
         }
 
         @Override
@@ -154,7 +154,7 @@ class ShardRoleTest {
 
         @Override
         public void elected() {
-            wasLeadingWhenElected.add(role.isLeading());
+            wasMasterWhenElected.add(role.isMaster());
         }
 
         @Override
@@ -164,7 +164,7 @@ class ShardRoleTest {
         public void awaitWrites() {}
 
         @Override
-        public void leadershipEnded(long leadership, String reason) {}
+        public void masterPeriodEnded(long masterPeriod, String reason) {}
 
         @Override
         public void beforeEpoch(long epoch) {}
@@ -173,9 +173,9 @@ class ShardRoleTest {
         public void epochBegan() {}
 
         @Override
-        public void leads() {}
+        public void becameMaster() {}
 
         @Override
-        public void follow(Leader leader) {}
+        public void follow(Master master) {}
     }
 }

@@ -35,7 +35,7 @@ class WriteLeaseTest {
 
         Master(boolean isInCluster) {
             state = new ServingState(isInCluster, "self");
-            state.leadership(1);
+            state.masterPeriod(1);
             lease = new WriteLease(state, () -> shardId, this, () -> nowNs);
         }
 
@@ -165,7 +165,7 @@ class WriteLeaseTest {
     @Test
     void masterThatHasSteppedDownRenewsNothing() {
         var master = new Master(true, "a");
-        master.state.leadership(0);
+        master.state.masterPeriod(0);
         master.lease.giveUp();
         assertFalse(master.pass(100));
         assertFalse(master.lease.tick());

@@ -49,7 +49,7 @@ class AdmissionTest {
         FEW_REPLICAS("NOREPLICAS", ServingState.FEW_REPLICAS),
         CUT_OFF("NOREPLICAS", ServingState.CUT_OFF),
         CUT_OFF_IN_CLUSTER("CLUSTERDOWN", ServingState.CUT_OFF | ServingState.CLUSTER),
-        REPLICA("READONLY", ServingState.FOLLOWER),
+        REPLICA("READONLY", ServingState.REPLICA),
         LOADING("LOADING", ServingState.LOADING),
         BUSY_SCRIPT("BUSY", ServingState.BUSY),
         NO_MEMORY("OOM", 0);

@@ -156,7 +156,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void whoWaitsIsToldWhenTheNodeLeadsNoLonger() {
+    void blockedClientGetsAnErrorWhenTheMasterStepsDown() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var client = loop.client(dispatch);
         assertEquals("", client.ask("BLPOP foo bar 0"));

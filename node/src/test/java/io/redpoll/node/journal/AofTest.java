@@ -448,7 +448,7 @@ class AofTest {
     @Test
     void aWriterThatIsSwitchedOffAfterAResetKeepsNoRecords() throws IOException {
         try (var node = written()) {
-            node.journal.resetTo(1_000_000, EpochTable.EMPTY.with(12, 900_000, "leader"));
+            node.journal.resetTo(1_000_000, EpochTable.EMPTY.with(12, 900_000, "master"));
             node.beginRewrite();
 
             node.writer.switchOff();
@@ -464,7 +464,7 @@ class AofTest {
     @Test
     void afterAResetTheOldLogStaysUntilTheNewBaseIsThere() throws IOException {
         var node = written();
-        node.journal.resetTo(1_000_000, EpochTable.EMPTY.with(12, 900_000, "leader"));
+        node.journal.resetTo(1_000_000, EpochTable.EMPTY.with(12, 900_000, "master"));
         node.keys.clear();
         node.keys.put("0/new", "base");
         var rewrite = node.beginRewrite();

@@ -20,7 +20,7 @@ class BacklogLimitsTest {
     private long nowNs;
     private final MemoryCeiling ceiling = new MemoryCeiling(128 * MIB, this::usedBytes, () -> nowNs += 1_000_000_000);
     private final Journal journal = new Journal(
-            JournalConfigs.in("none").backlog(10L << 30).followerLag(0).build(), MIB, ceiling);
+            JournalConfigs.in("none").backlog(10L << 30).replicaLag(0).build(), MIB, ceiling);
 
     private long usedBytes() {
         return otherBytes + journal.memoryBytes();
@@ -52,7 +52,7 @@ class BacklogLimitsTest {
 
     @Test
     void spareChunksAreFreedWhenTheWritesEnd() {
-        journal.configure(JournalConfigs.in("none").backlog(0).followerLag(0).build());
+        journal.configure(JournalConfigs.in("none").backlog(0).replicaLag(0).build());
         try (var _ = journal.reader(0)) {
             append(80, 100_000);
         }

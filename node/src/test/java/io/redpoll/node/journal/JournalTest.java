@@ -139,10 +139,10 @@ class JournalTest {
     }
 
     @Test
-    void aFollowerTooFarBehindLosesItsPlaceAndItsMemory() {
+    void aReplicaTooFarBehindLosesItsPlaceAndItsMemory() {
         try (var reader = opened(journal.reader(0))) {
             journal.configure(
-                    JournalConfigs.in("none").backlog(0).followerLag(4096).build());
+                    JournalConfigs.in("none").backlog(0).replicaLag(4096).build());
             append("first");
             assertTrue(reader.poll(100));
             for (int i = 0; i < 1000; i++) {
@@ -157,10 +157,10 @@ class JournalTest {
     }
 
     @Test
-    void aFollowerMayTakeARecordLargerThanItsLimit() {
+    void aReplicaMayTakeARecordLargerThanItsLimit() {
         try (var reader = opened(journal.reader(0))) {
             journal.configure(
-                    JournalConfigs.in("none").backlog(0).followerLag(4096).build());
+                    JournalConfigs.in("none").backlog(0).replicaLag(4096).build());
             append("first");
             append("y".repeat(10_000));
             append("x".repeat(2000));
@@ -170,27 +170,27 @@ class JournalTest {
     }
 
     @Test
-    void aFollowersJournalIsTheLeadersByteForByte() {
-        try (var follower = new Journal(CONFIG, 2048);
+    void aReplicasJournalIsTheMastersByteForByte() {
+        try (var replica = new Journal(CONFIG, 2048);
                 var reader = opened(journal.reader(0))) {
             journal.begin(7, "someone");
             for (int i = 0; i < 500; i++) {
                 append("x".repeat(1 + i * 7 % 300));
             }
             append("y".repeat(10_000));
-            try (var copy = opened(follower.reader(0))) {
+            try (var copy = opened(replica.reader(0))) {
                 while (reader.poll(700)) {
                     assertEquals(
-                            reader.end(), follower.appendFrames(reader.position(), reader.address(), reader.length()));
+                            reader.end(), replica.appendFrames(reader.position(), reader.address(), reader.length()));
                     assertThrows(
                             IllegalArgumentException.class,
-                            () -> follower.appendFrames(reader.position(), reader.address(), reader.length()));
+                            () -> replica.appendFrames(reader.position(), reader.address(), reader.length()));
                 }
                 assertEquals(501 + 1, drain(copy).size());
             }
-            assertEquals(journal.end(), follower.end());
-            assertEquals(journal.epochs(), follower.epochs());
-            assertEquals(7, follower.epochs().epoch());
+            assertEquals(journal.end(), replica.end());
+            assertEquals(journal.epochs(), replica.epochs());
+            assertEquals(7, replica.epochs().epoch());
         }
     }
 

@@ -64,8 +64,8 @@ class ConcurrentMigrationsTest {
     }
 
     @BeforeEach
-    void lead() {
-        ShardCalls.lead(channel, map(range(0, 99), range(100, 199), range(200, 299)));
+    void promote() {
+        ShardCalls.promote(channel, map(range(0, 99), range(100, 199), range(200, 299)));
     }
 
     @AfterEach
@@ -184,7 +184,7 @@ class ConcurrentMigrationsTest {
                     .build();
             var itsChannel =
                     PeerChannels.anonymous().to("127.0.0.1", added.port()).build();
-            ShardCalls.lead(itsChannel, map);
+            ShardCalls.promote(itsChannel, map);
             itsChannel.shutdownNow();
             use(map);
             control.onProposal(proposal -> proposal.getTransfer().getStep() == TransferSlots.Step.BEGIN

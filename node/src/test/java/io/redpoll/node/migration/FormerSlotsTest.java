@@ -68,7 +68,8 @@ class FormerSlotsTest {
 
     @BeforeEach
     void fillSlotAndGiveItAway() throws IOException {
-        ShardCalls.lead(channel, map(1, shard(OWN_SHARD, self).addSlots(range(0, 16_383)), shard(OTHER_SHARD, OTHER)));
+        ShardCalls.promote(
+                channel, map(1, shard(OWN_SHARD, self).addSlots(range(0, 16_383)), shard(OTHER_SHARD, OTHER)));
         assertEquals(
                 ":1",
                 client.ask("EVAL \"for i = 1, " + KEYS + " do redis.call('SET', '{k}' .. i, i) end return 1\" 1 {k}"));

@@ -9,8 +9,8 @@ import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
 import io.redpoll.node.persistence.AllKinds;
 import io.redpoll.platform.process.HeapBudget;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
@@ -204,7 +204,7 @@ class MigrateCommandsTest {
         here.ask("RPUSH a" + " m".repeat(100_000));
         try (var replica = new TestPeer(node.port())) {
             var stream = ReplicationGrpc.newBlockingV2Stub(replica.channel).stream();
-            stream.write(FollowerMessage.newBuilder()
+            stream.write(ReplicaMessage.newBuilder()
                     .setHello(Hello.newBuilder().setNodeId("c".repeat(40)))
                     .build());
             Await.until(

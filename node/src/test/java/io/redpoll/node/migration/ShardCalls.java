@@ -18,7 +18,7 @@ final class ShardCalls {
     private ShardCalls() {}
 
     /// Makes the node the master of its shard in epoch 1.
-    static void lead(ManagedChannel node, ClusterMap map) {
+    static void promote(ManagedChannel node, ClusterMap map) {
         var shard = ShardGrpc.newBlockingStub(node);
         var nodeId = shard.status(StatusRequest.getDefaultInstance()).getNodeId();
         var own = map.getShardsList().stream()
@@ -36,14 +36,14 @@ final class ShardCalls {
                 .setIncarnation(promised.getIncarnation())
                 .setPosition(promised.getPosition())
                 .setMap(map);
-        assertTrue(shard.lead(request.build()).getLeading());
+        assertTrue(shard.lead(request.build()).getPromoted());
         awaitInUse(node, map);
     }
 
     /// Returns when the node uses the map.
     static void use(ManagedChannel node, ClusterMap map) {
         var request = LeadRequest.newBuilder().setMap(map).build();
-        assertFalse(ShardGrpc.newBlockingStub(node).lead(request).getLeading());
+        assertFalse(ShardGrpc.newBlockingStub(node).lead(request).getPromoted());
         awaitInUse(node, map);
     }
 

@@ -73,8 +73,8 @@ final class TwoMasterCluster implements AutoCloseable {
                 .addShards(shard(sourceId)
                         .addSlots(SlotRange.newBuilder().setFirst(0).setLast(16_383)))
                 .addShards(shard(targetId)));
-        call(source, ShardCalls::lead);
-        call(target, ShardCalls::lead);
+        call(source, ShardCalls::promote);
+        call(target, ShardCalls::promote);
     }
 
     private static NodeEntry.Builder entry(Node node, String id) {

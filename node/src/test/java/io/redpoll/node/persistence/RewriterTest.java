@@ -133,7 +133,7 @@ class RewriterTest {
 
             assertEquals(List.of(), fatalErrors);
             assertTrue(recovery.missingWrites().any());
-            assertThrows(IOException.class, recovery.missingWrites()::beforeLeading);
+            assertThrows(IOException.class, recovery.missingWrites()::beforeBecomingMaster);
             assertTrue(recovery.isAppendOnly(), "the next full resynchronization writes a file");
             assertTrue(new ShutdownRewrite(recovery, rewriter).await(false));
         }

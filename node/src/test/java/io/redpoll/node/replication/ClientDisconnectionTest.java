@@ -46,7 +46,7 @@ class ClientDisconnectionTest {
 
     private void promoteReplica() {
         assertTrue(replica.promise(2, SENTINEL).getGranted());
-        assertTrue(replica.lead(2, SENTINEL).getLeading());
+        assertTrue(replica.promote(2, SENTINEL).getPromoted());
     }
 
     /// The paused write gets no READONLY error, so that the client can send it again to the new master.
@@ -105,13 +105,13 @@ class ClientDisconnectionTest {
         other.replicaOf(master);
         assertTrue(other.promise(2, SENTINEL).getGranted());
         assertTrue(master.promise(2, SENTINEL).getGranted());
-        assertTrue(master.lead(2, SENTINEL).getLeading());
+        assertTrue(master.promote(2, SENTINEL).getPromoted());
         assertTrue(other.follow(2, master).getFollowing());
         other.awaitSync(master);
         assertEquals("1", other.call("GET k"));
 
         assertTrue(replica.promise(3, SENTINEL).getGranted());
-        assertTrue(replica.lead(3, SENTINEL).getLeading());
+        assertTrue(replica.promote(3, SENTINEL).getPromoted());
         assertTrue(other.follow(3, replica).getFollowing());
         assertTrue(other.client.isClosedByNode());
     }

@@ -64,7 +64,7 @@ class FailoverTest {
     }
 
     @Test
-    void theNamedReplicaLeadsAndAllOthersFollowIt() throws Exception {
+    void namedReplicaBecomesMasterAndAllOthersFollowIt() throws Exception {
         var a = start("a");
         var b = start("b");
         var c = start("c");
@@ -82,7 +82,7 @@ class FailoverTest {
         assertEquals("OK", a.call("FAILOVER TO 127.0.0.1 " + c.port + " TIMEOUT 10000"));
         long acknowledged = writes.get(20, TimeUnit.SECONDS);
 
-        TestNode.await("the replica to lead", c.member::isLeading);
+        TestNode.await("the replica to become the master", c.member::isMaster);
         a.awaitSync(c);
         b.awaitSync(c);
         assertEquals(Long.toString(acknowledged), c.call("GET counter"));
@@ -102,7 +102,7 @@ class FailoverTest {
         b.replicaOf(a);
         c.replicaOf(a);
         assertEquals("OK", a.call("FAILOVER TO 127.0.0.1 " + b.port));
-        TestNode.await("the replica to lead", b.member::isLeading);
+        TestNode.await("the replica to become the master", b.member::isMaster);
         a.awaitSync(b);
         c.awaitSync(b);
 
@@ -137,7 +137,7 @@ class FailoverTest {
             a.call("SET key 1");
             assertEquals("OK", a.call("FAILOVER"));
             assertEquals("ERR FAILOVER already in progress.", a.call("FAILOVER"));
-            var shortPause = PauseRequest.newBuilder().setEpoch(a.member.role().ledEpoch());
+            var shortPause = PauseRequest.newBuilder().setEpoch(a.member.role().masterEpoch());
             assertEquals(
                     "a FAILOVER is in progress",
                     a.shard.pause(shortPause.build()).getReason());
@@ -154,7 +154,7 @@ class FailoverTest {
         } finally {
             b.keyspace.locks().unlockAll();
         }
-        assertTrue(a.member.isLeading());
+        assertTrue(a.member.isMaster());
         b.awaitSync(a);
         assertEquals("2", b.call("GET key"));
     }
@@ -189,19 +189,19 @@ class FailoverTest {
                 valid.toBuilder().setMasterId(FakeReplica.ID),
                 valid.toBuilder().setEpoch(Long.MAX_VALUE),
                 valid.toBuilder().setOffset(a.journal.end() + 1))) {
-            assertFalse(b.shard.takeOver(invalid.build()).getLeading(), invalid.toString());
+            assertFalse(b.shard.takeOver(invalid.build()).getPromoted(), invalid.toString());
         }
-        assertFalse(a.shard.takeOver(valid).getLeading());
+        assertFalse(a.shard.takeOver(valid).getPromoted());
         b.hasSentinels = true;
-        assertFalse(b.shard.takeOver(valid).getLeading());
+        assertFalse(b.shard.takeOver(valid).getPromoted());
         b.hasSentinels = false;
         assertEquals(1, b.status().getPromisedEpoch());
 
-        assertTrue(b.shard.takeOver(valid).getLeading());
-        assertTrue(b.shard.takeOver(valid).getLeading(), "the first reply may have been lost");
+        assertTrue(b.shard.takeOver(valid).getPromoted());
+        assertTrue(b.shard.takeOver(valid).getPromoted(), "the first reply may have been lost");
         assertFalse(b.shard
                 .takeOver(valid.toBuilder().setCoordinator("other").build())
-                .getLeading());
+                .getPromoted());
     }
 
     @Test
@@ -240,15 +240,15 @@ class FailoverTest {
     }
 
     @Test
-    void replicaThatRestartsBeforeItLeadsFollowsAgain() throws IOException {
+    void replicaThatRestartsBeforeItsPromotionFollowsAgain() throws IOException {
         var calls = new RestartingReplica();
         var a = start("a");
         int port = Ports.take();
         try (var _ = new FakePeer(port, calls);
                 var replica = new FakeReplica(a, port)) {
             assertEquals("OK", a.call("FAILOVER"));
-            TestNode.await("the replica to be told to follow", () -> calls.leaderPort == a.port);
-            assertTrue(a.member.isLeading());
+            TestNode.await("the replica to be told to follow", () -> calls.masterPort == a.port);
+            assertTrue(a.member.isMaster());
             assertEquals("OK", a.call("SET key 1"));
             assertEquals("c".repeat(40), replica.nodeId());
         }
@@ -257,7 +257,7 @@ class FailoverTest {
     /// A replica that does not answer the first request to take over, and refuses the second.
     private static final class RestartingReplica extends ShardGrpc.ShardImplBase {
         private final AtomicBoolean isRestarted = new AtomicBoolean();
-        private volatile int leaderPort;
+        private volatile int masterPort;
 
         @Override
         public void takeOver(TakeOverRequest request, StreamObserver<LeadReply> reply) {
@@ -269,12 +269,12 @@ class FailoverTest {
 
         @Override
         public void status(StatusRequest request, StreamObserver<StatusReply> reply) {
-            answer(reply, false, StatusReply.newBuilder().setRole(Role.FOLLOWER).build());
+            answer(reply, false, StatusReply.newBuilder().setRole(Role.REPLICA).build());
         }
 
         @Override
         public void follow(FollowRequest request, StreamObserver<FollowReply> reply) {
-            leaderPort = request.getLeaderPort();
+            masterPort = request.getMasterPort();
             answer(reply, false, FollowReply.newBuilder().setFollowing(true).build());
         }
 
@@ -289,7 +289,7 @@ class FailoverTest {
     }
 
     @Test
-    void aForcedReplicaLeadsAtTheEndOfTheTime() {
+    void forcedReplicaBecomesMasterAfterTheTimeout() {
         var a = start("a");
         var b = start("b");
         b.replicaOf(a);
@@ -297,11 +297,11 @@ class FailoverTest {
         a.call("SET key 1");
         assertEquals("OK", a.call("FAILOVER TIMEOUT 50"));
         TestNode.await("the failover to be cancelled", () -> a.member.failover().state() == Failover.State.NO_FAILOVER);
-        assertTrue(a.member.isLeading());
+        assertTrue(a.member.isMaster());
         assertEquals("OK", a.call("FAILOVER TO 127.0.0.1 " + b.port + " FORCE TIMEOUT 50"));
         TestNode.await("it to be in progress", () -> a.member.failover().state() == Failover.State.IN_PROGRESS);
         b.keyspace.locks().unlockAll();
-        TestNode.await("the replica to lead", b.member::isLeading);
+        TestNode.await("the replica to become the master", b.member::isMaster);
         a.awaitSync(b);
     }
 }

@@ -4,10 +4,10 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.Ack;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
 import java.nio.charset.StandardCharsets;
@@ -16,44 +16,44 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
-/// A fake follower, which sends acknowledgements only when the test wants it.
+/// A fake replica, which sends acknowledgements only when the test wants it.
 final class FakeReplica implements AutoCloseable {
     static final String ID = "c".repeat(40);
 
     private final ManagedChannel channel;
-    private final StreamObserver<FollowerMessage> up;
+    private final StreamObserver<ReplicaMessage> up;
     private final List<Frames> written = new CopyOnWriteArrayList<>();
     private volatile boolean isOnline;
     private volatile long end;
     private volatile long sentAtNs;
 
     /// Returns when it has received and acknowledged all data.
-    FakeReplica(TestNode leader) {
-        this(leader, 1);
+    FakeReplica(TestNode master) {
+        this(master, 1);
     }
 
     /// @param port where it answers calls of other nodes
-    FakeReplica(TestNode leader, int port) {
+    FakeReplica(TestNode master, int port) {
         channel = PeerChannels.anonymous()
-                .forReplication("127.0.0.1", leader.port)
+                .forReplication("127.0.0.1", master.port)
                 .build();
         up = ReplicationGrpc.newStub(channel).stream(new StreamObserver<>() {
             @Override
-            public void onNext(LeaderMessage message) {
+            public void onNext(MasterMessage message) {
                 take(message);
             }
 
             @Override
             public void onError(Throwable broken) {
-                // The leader has disconnected, which a test may intend.
+                // The master has disconnected, which a test may intend.
             }
 
             @Override
             public void onCompleted() {
-                // The leader has disconnected, which a test may intend.
+                // The master has disconnected, which a test may intend.
             }
         });
-        up.onNext(FollowerMessage.newBuilder()
+        up.onNext(ReplicaMessage.newBuilder()
                 .setHello(Hello.newBuilder().setNodeId(ID).setHost("127.0.0.1").setPort(port))
                 .build());
         Await.until("the replica is sent all data", () -> isOnline);
@@ -64,7 +64,7 @@ final class FakeReplica implements AutoCloseable {
         return ID;
     }
 
-    private void take(LeaderMessage message) {
+    private void take(MasterMessage message) {
         if (message.hasWelcome()) {
             end = message.getWelcome().getStartOffset();
             isOnline = !message.getWelcome().getFull();
@@ -100,7 +100,7 @@ final class FakeReplica implements AutoCloseable {
     }
 
     private void acknowledge(long durable) {
-        up.onNext(FollowerMessage.newBuilder()
+        up.onNext(ReplicaMessage.newBuilder()
                 .setAck(Ack.newBuilder().setReceived(end).setDurable(durable).setSentAtNs(sentAtNs))
                 .build());
     }

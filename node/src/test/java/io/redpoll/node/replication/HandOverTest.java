@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What clients see while a shard gets another leader, for each order in which its nodes can be notified. The test
+/// What clients see while a shard gets another master, for each order in which its nodes can be notified. The test
 /// takes the role of the sentinels.
 @Tag("slow")
 class HandOverTest {
@@ -28,7 +28,7 @@ class HandOverTest {
     @RegisterExtension
     final TestNodes nodes = new TestNodes(() -> directory);
 
-    /// The shard's nodes: the leader of epoch 1, and the one that will lead in epoch 2.
+    /// The shard's nodes: the master of epoch 1, and the one that will become the master in epoch 2.
     private record Pair(TestNode old, TestNode next) {
         ClusterMap map(int version, TestNode master) {
             var replica = master == old ? next : old;
@@ -59,8 +59,8 @@ class HandOverTest {
             assertTrue(next.promise(epoch, SENTINEL).getGranted());
         }
 
-        void lead() {
-            assertTrue(next.lead(2, SENTINEL, after()).getLeading());
+        void promote() {
+            assertTrue(next.promote(2, SENTINEL, after()).getPromoted());
         }
 
         String moved(TestNode to) {
@@ -80,7 +80,7 @@ class HandOverTest {
         var pair = new Pair(start("old", "--cluster-enabled", "yes"), start("next", "--cluster-enabled", "yes"));
         pair.promise(1);
         pair.next.take(pair.before());
-        assertTrue(pair.old.lead(1, SENTINEL, pair.before()).getLeading());
+        assertTrue(pair.old.promote(1, SENTINEL, pair.before()).getPromoted());
         assertTrue(pair.next.follow(1, pair.old).getFollowing());
         pair.next.awaitSync(pair.old);
         assertEquals("OK", pair.old.call("SET k 1"));
@@ -94,14 +94,14 @@ class HandOverTest {
     }
 
     @Test
-    void theNewMasterAnswersWhenItLeadsWhatCameSinceTheMapNamesIt() {
+    void promotedNodeAnswersCommandsThatCameAfterTheMapNamedIt() {
         var pair = cluster();
         pair.promise(2);
         pair.next.take(pair.after());
         pair.next.client.send("GET k");
         try (var writer = new TestClient(pair.next.port)) {
             writer.send("SET k 2");
-            pair.lead();
+            pair.promote();
             assertEquals("1", pair.next.client.read());
             assertEquals("OK", writer.read());
         }
@@ -109,13 +109,13 @@ class HandOverTest {
 
     /// The new master must not redirect back a client that the old master has redirected to it.
     @Test
-    void theNewMasterAnswersWhenItLeadsWhatCameBeforeItsMap() {
+    void promotedNodeAnswersCommandsThatCameBeforeItsMap() {
         var pair = cluster();
         pair.promise(2);
         pair.old.take(pair.after());
         assertEquals(pair.moved(pair.next), pair.old.call("SET k 2"));
         pair.next.client.send("SET k 2");
-        pair.lead();
+        pair.promote();
         assertEquals("OK", pair.next.client.read());
         assertEquals("2", pair.next.call("GET k"));
     }
@@ -128,7 +128,7 @@ class HandOverTest {
         pair.promise(2);
         try (var reader = new TestClient(pair.old.port)) {
             reader.send("GET k");
-            pair.lead();
+            pair.promote();
             assertTrue(pair.old.follow(2, pair.next).getFollowing());
             pair.old.take(pair.after());
             assertEquals(pair.moved(pair.next), pair.old.client.read());
@@ -143,7 +143,7 @@ class HandOverTest {
         var pair = cluster();
         pair.promise(2);
         pair.old.client.send("SET k 2");
-        pair.lead();
+        pair.promote();
         pair.old.take(pair.after());
         assertEquals(pair.moved(pair.next), pair.old.client.read());
     }
@@ -158,7 +158,7 @@ class HandOverTest {
         pair.next.client.send("MULTI");
         pair.next.client.send("INCR k");
         pair.next.client.send("EXEC");
-        pair.lead();
+        pair.promote();
         pair.old.take(pair.after());
         assertEquals(pair.moved(pair.next), pair.old.client.read());
         assertEquals("ERR EXEC without MULTI", pair.old.call("EXEC"));
@@ -168,7 +168,7 @@ class HandOverTest {
     }
 
     @Test
-    void aReplicaGoesOnAnsweringReadsBetweenTwoLeaders() {
+    void aReplicaGoesOnAnsweringReadsBetweenTwoMasters() {
         var pair = cluster();
         assertEquals("OK", pair.next.call("READONLY"));
         pair.promise(2);
@@ -187,7 +187,7 @@ class HandOverTest {
     }
 
     @Test
-    void outsideAClusterWritesAreHeldBackUntilTheNodeLeadsOrFollows() {
+    void outsideAClusterWritesWaitUntilTheNodeHasARole() {
         var pair = new Pair(start("old"), start("next"));
         pair.next.replicaOf(pair.old);
         assertEquals("OK", pair.old.call("SET k 1"));
@@ -199,7 +199,7 @@ class HandOverTest {
             assertEquals("1", reader.call("GET k"));
         }
         pair.next.client.send("SET k 2");
-        assertTrue(pair.next.lead(2, SENTINEL).getLeading());
+        assertTrue(pair.next.promote(2, SENTINEL).getPromoted());
         assertTrue(pair.old.follow(2, pair.next).getFollowing());
         assertEquals("OK", pair.next.client.read());
         assertEquals("READONLY You can't write against a read only replica.", pair.old.client.read());

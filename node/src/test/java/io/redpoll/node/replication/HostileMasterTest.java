@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
-import static io.redpoll.node.replication.FakeLeader.command;
-import static io.redpoll.node.replication.FakeLeader.frame;
+import static io.redpoll.node.replication.FakeMaster.command;
+import static io.redpoll.node.replication.FakeMaster.frame;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,7 +13,7 @@ import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.proto.rpc.EpochStart;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.Welcome;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.RespClient;
@@ -50,7 +50,7 @@ class HostileMasterTest {
                 Disk.system(), directory, fatalErrors::add, "--appendonly", "yes", "--maxmemory", "100mb");
     }
 
-    private static FakeLeader.Stream follow(FakeLeader master, RespClient client) throws Exception {
+    private static FakeMaster.Stream follow(FakeMaster master, RespClient client) throws Exception {
         client.ask("REPLICAOF 127.0.0.1 " + master.port);
         var stream = master.next();
         stream.welcome();
@@ -89,7 +89,7 @@ class HostileMasterTest {
     @ParameterizedTest
     @MethodSource("badRecords")
     void badRecordDoesNotEnterTheFile(ByteString record) throws Exception {
-        try (var master = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = start();
                 var client = new RespClient(node.port())) {
             follow(master, client).frames(START, record, false);
@@ -103,7 +103,7 @@ class HostileMasterTest {
 
     @Test
     void blockingCommandDoesNotWait() throws Exception {
-        try (var master = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = start();
                 var client = new RespClient(node.port())) {
             follow(master, client).frames(START, frame(command("BLPOP", "list", "0")), false);
@@ -120,7 +120,7 @@ class HostileMasterTest {
     @ParameterizedTest
     @MethodSource("badSnapshots")
     void invalidSnapshotAfterDeletionRestoresTheData(String commands) throws Exception {
-        try (var master = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = start();
                 var client = new RespClient(node.port())) {
             client.ask("SET k v");
@@ -145,7 +145,7 @@ class HostileMasterTest {
     @ParameterizedTest
     @MethodSource("badGreetings")
     void badGreetingIsRefused(List<Welcome.Builder> greetings) throws Exception {
-        try (var master = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = start();
                 var client = new RespClient(node.port())) {
             client.ask("REPLICAOF 127.0.0.1 " + master.port);
@@ -155,13 +155,13 @@ class HostileMasterTest {
         }
     }
 
-    private static void send(FakeLeader.Stream stream, Welcome.Builder welcome) {
-        stream.down().onNext(LeaderMessage.newBuilder().setWelcome(welcome).build());
+    private static void send(FakeMaster.Stream stream, Welcome.Builder welcome) {
+        stream.down().onNext(MasterMessage.newBuilder().setWelcome(welcome).build());
     }
 
     @Test
     void messagesDoNotFillASmallHeap() throws Exception {
-        try (var master = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = NodeProcess.limitedTo(256, directory, "--replicaof", "127.0.0.1 " + master.port);
                 var client = new RespClient(node.port)) {
             var empty = Collections.nCopies(3_000_000, EpochStart.getDefaultInstance());
@@ -177,7 +177,7 @@ class HostileMasterTest {
 
     @Test
     void replicaThatLostItsDataKeepsItsRdbFile() throws Exception {
-        try (var master = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = new NodeProcess(directory, "--maxmemory", "100mb", "--save", "3600 1");
                 var client = new RespClient(node.port)) {
             client.ask("SET k v");
@@ -196,7 +196,7 @@ class HostileMasterTest {
     @Test
     void dataThatDoesNotFitEndsOnlyTheLink() throws Exception {
         var huge = command("SETRANGE", "huge", "400000000", "x");
-        try (var master = new FakeLeader();
+        try (var master = new FakeMaster();
                 var redis = new FakeRedis();
                 var node = NodeProcess.limitedTo(256, directory, "--appendonly", "yes");
                 var client = new RespClient(node.port)) {
@@ -300,7 +300,7 @@ class HostileMasterTest {
     @ParameterizedTest(name = "{index}")
     @MethodSource("recordsThatTheNextStartCouldNotLoad")
     void recordStaysOutOfTheFileUnderAMemoryLimit(String commands) throws Exception {
-        try (var master = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = NodeProcess.limitedTo(256, directory, "--appendonly", "yes");
                 var client = new RespClient(node.port)) {
             follow(master, client).frames(START, withByte(frame(commands), 7, Frame.TRANSACTION), false);

@@ -27,7 +27,7 @@ class MissingWriteTest {
     private final int portC = Ports.take();
 
     @Test
-    void aReplicaThatCannotApplyAWriteMayNotLead() {
+    void replicaThatCannotApplyAWriteCannotBePromoted() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB, "--databases", "4");
         b.replicaOf(a);
@@ -53,15 +53,15 @@ class MissingWriteTest {
 
     @Test
     void aReplicaThatCouldNotApplyAWriteTakesAllDataOfItsNextMaster() throws Exception {
-        try (var first = new FakeLeader();
-                var second = new FakeLeader()) {
+        try (var first = new FakeMaster();
+                var second = new FakeMaster()) {
             var a = nodes.start("a", portA);
             a.call("REPLICAOF 127.0.0.1 " + first.port);
             var stream = first.next();
             stream.welcome();
             stream.snapshot("", false, true);
             TestNode.await("the link", () -> a.status().getLinkUp());
-            stream.frames(1000, FakeLeader.frame(FakeLeader.command("COMMAND-OF-NEXT-VERSION")), false);
+            stream.frames(1000, FakeMaster.frame(FakeMaster.command("COMMAND-OF-NEXT-VERSION")), false);
             TestNode.await("the replica to notice", () -> !a.status().getCaughtUp());
 
             a.call("REPLICAOF 127.0.0.1 " + second.port);
@@ -95,16 +95,16 @@ class MissingWriteTest {
 
     @Test
     void aReplicaWhoseFileHasAWriteThatFailsTakesAllDataOfItsMaster() throws Exception {
-        try (var first = new FakeLeader();
-                var second = new FakeLeader()) {
+        try (var first = new FakeMaster();
+                var second = new FakeMaster()) {
             var a = nodes.start("a", portA, "--appendonly", "yes");
             a.call("REPLICAOF 127.0.0.1 " + first.port);
             var stream = first.next();
             stream.welcome();
             stream.snapshot("", false, true);
             TestNode.await(
-                    "the data to be on disk", () -> !a.follower().leader().mayReplace());
-            stream.frames(1000, FakeLeader.frame(FakeLeader.command("SET", "k", "1", "OPTION-OF-NEXT-VERSION")), false);
+                    "the data to be on disk", () -> !a.masterLink().master().mayReplace());
+            stream.frames(1000, FakeMaster.frame(FakeMaster.command("SET", "k", "1", "OPTION-OF-NEXT-VERSION")), false);
             TestNode.await("the replica to notice", () -> !a.status().getCaughtUp());
 
             nodes.stop(a);
@@ -147,7 +147,7 @@ class MissingWriteTest {
         var c = nodes.start("c", portC);
         b.replicaOf(a);
         c.replicaOf(b);
-        try (var redis = new RespFollower(portB)) {
+        try (var redis = new FakePsyncReplica(portB)) {
             redis.psync("?", -1);
             a.call("SET k 1");
             a.call("MOVE k 9");
@@ -159,7 +159,7 @@ class MissingWriteTest {
 
             assertEquals("OK", b.call("REPLICAOF NO ONE"));
             TestNode.await("the write to go", () -> c.call("GET k").equals("nil"));
-            try (var again = new RespFollower(portB)) {
+            try (var again = new FakePsyncReplica(portB)) {
                 assertEquals("+FULLRESYNC", again.psync(redis.id, redis.offset + 1));
             }
         }

@@ -14,10 +14,10 @@ import io.redpoll.node.persistence.NodeProcess;
 import io.redpoll.proto.rpc.BackupGrpc;
 import io.redpoll.proto.rpc.BackupRequest;
 import io.redpoll.proto.rpc.FollowRequest;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.PrepareCut;
 import io.redpoll.proto.rpc.PromiseRequest;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
@@ -145,8 +145,8 @@ class ReplicaLimitsTest {
         }
     }
 
-    private static FollowerMessage hello(int number) {
-        return FollowerMessage.newBuilder()
+    private static ReplicaMessage hello(int number) {
+        return ReplicaMessage.newBuilder()
                 .setHello(Hello.newBuilder().setNodeId("%040d".formatted(number)))
                 .build();
     }
@@ -264,7 +264,7 @@ class ReplicaLimitsTest {
             assertEquals("-ERR Invalid master host", client.ask("REPLICAOF \"\\xe2\\x80\\x83\" 1")); // an em space
             var promise = PromiseRequest.newBuilder().setEpoch(Long.MAX_VALUE);
             assertFalse(peer.shard().promise(promise.build()).getGranted());
-            var follow = FollowRequest.newBuilder().setEpoch(9).setLeaderHost("a\nb");
+            var follow = FollowRequest.newBuilder().setEpoch(9).setMasterHost("a\nb");
             assertFalse(peer.shard().follow(follow.build()).getFollowing());
         }
     }

@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.TestPeer;
 import io.redpoll.proto.peer.PeerChannels;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.PauseRequest;
 import io.redpoll.proto.rpc.Publication;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.testing.Await;
@@ -91,7 +91,7 @@ class ReplicationTest {
     }
 
     @Test
-    void fieldsHaveTheirTimeOnReplicasAndGoWhenTheLeaderSaysSo() {
+    void fieldsHaveTheirTimeOnReplicasAndGoWhenTheMasterSaysSo() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB);
         a.call("HSETEX before PXAT 4102444800123 FIELDS 2 x 1 y 2");
@@ -129,7 +129,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aLeaderRestartedOnItsFileGoesOnWithItsFollowers() {
+    void aMasterRestartedOnItsFileGoesOnWithItsReplicas() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB);
         b.replicaOf(a);
@@ -148,7 +148,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aCoordinatorMovesTheLeadership() {
+    void coordinatorPromotesAnotherNode() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB, AOF);
         b.replicaOf(a);
@@ -160,9 +160,9 @@ class ReplicationTest {
         assertTrue(b.promise(2, "S").getGranted());
         assertFalse(b.promise(2, "T").getGranted(), "one coordinator an epoch");
         assertFalse(b.promise(1, "S").getGranted(), "nothing older");
-        assertFalse(b.lead(2, "T").getLeading());
-        assertTrue(b.lead(2, "S").getLeading());
-        assertTrue(b.lead(2, "S").getLeading(), "asked again, it is the same");
+        assertFalse(b.promote(2, "T").getPromoted());
+        assertTrue(b.promote(2, "S").getPromoted());
+        assertTrue(b.promote(2, "S").getPromoted(), "asked again, it is the same");
         assertEquals("OK", b.call("SET k 2"));
         assertTrue(a.follow(2, b).getFollowing());
         a.awaitSync(b);
@@ -171,44 +171,44 @@ class ReplicationTest {
         nodes.stop(a);
         var again = nodes.start("a", portA, AOF);
         again.awaitSync(b);
-        assertEquals(Role.FOLLOWER, again.status().getRole());
-        assertFalse(again.status().getMissedLeader());
+        assertEquals(Role.REPLICA, again.status().getRole());
+        assertFalse(again.status().getMissedMaster());
         nodes.stop(b);
         Await.until("the link is broken", () -> !again.status().getLinkUp());
-        assertFalse(again.status().getMissedLeader(), "however short it was");
+        assertFalse(again.status().getMissedMaster(), "however short it was");
     }
 
     /// Between the promise and Lead, the node is killed, and restarts with less data than it had.
     @Test
-    void aNodeThatRestartsAfterItsPromiseDoesNotLead() {
+    void nodeThatRestartsAfterItsPromiseRefusesPromotion() {
         var before = nodes.start("a", portA, AOF);
         before.call("SET k 1");
         var promise = before.promise(2, "S");
         nodes.stop(before);
         var after = nodes.start("a", portA, AOF);
-        assertTrue(after.status().getMissedLeader());
-        assertFalse(after.lead(2, "S", promise).getLeading());
-        assertTrue(after.lead(2, "S", promise).getReason().contains("has restarted"));
+        assertTrue(after.status().getMissedMaster());
+        assertFalse(after.promote(2, "S", promise).getPromoted());
+        assertTrue(after.promote(2, "S", promise).getReason().contains("has restarted"));
         assertFalse(
-                after.lead(
+                after.promote(
                                 2,
                                 "S",
                                 after.promise(2, "S").toBuilder()
                                         .clearPosition()
                                         .build())
-                        .getLeading(),
+                        .getPromoted(),
                 "another position");
-        assertTrue(after.lead(2, "S", after.promise(2, "S")).getLeading(), "a new promise counts");
+        assertTrue(after.promote(2, "S", after.promise(2, "S")).getPromoted(), "a new promise counts");
     }
 
     @Test
-    void aLeaderThatHearsOfANewerEpochStepsDown() throws Exception {
+    void aMasterThatHearsOfANewerEpochStepsDown() throws Exception {
         var a = nodes.start("a", portA, AOF);
-        var answers = new CompletableFuture<LeaderMessage>();
+        var answers = new CompletableFuture<MasterMessage>();
         var channel = PeerChannels.anonymous().to("127.0.0.1", portA).build();
         var up = ReplicationGrpc.newStub(channel).stream(new StreamObserver<>() {
             @Override
-            public void onNext(LeaderMessage message) {
+            public void onNext(MasterMessage message) {
                 answers.complete(message);
             }
 
@@ -220,14 +220,14 @@ class ReplicationTest {
             @Override
             public void onCompleted() {}
         });
-        up.onNext(FollowerMessage.newBuilder()
+        up.onNext(ReplicaMessage.newBuilder()
                 .setHello(Hello.newBuilder()
                         .setNodeId("f".repeat(40))
                         .setShardId(a.status().getShardId())
                         .setPromisedEpoch(7))
                 .build());
         assertTrue(answers.get(10, TimeUnit.SECONDS).hasRefusal());
-        assertEquals(Role.FOLLOWER, a.status().getRole());
+        assertEquals(Role.REPLICA, a.status().getRole());
         channel.shutdownNow();
     }
 
@@ -239,16 +239,16 @@ class ReplicationTest {
         b.awaitSync(a);
         assertTrue(b.promise(2, "S").getGranted());
         assertFalse(b.follow(1, a).getFollowing());
-        TestNode.await("the leader to hear of it", () -> a.status().getRole() == Role.FOLLOWER);
+        TestNode.await("the master to hear of it", () -> a.status().getRole() == Role.REPLICA);
         assertTrue(a.promise(3, "S").getGranted());
         assertTrue(b.promise(3, "S").getGranted());
-        assertTrue(a.lead(3, "S").getLeading());
+        assertTrue(a.promote(3, "S").getPromoted());
         assertTrue(b.follow(3, a).getFollowing());
         b.awaitSync(a);
     }
 
     @Test
-    void aReplacedLeaderCutsWhatItsSuccessorNeverHad() throws IOException {
+    void aReplacedMasterCutsWhatItsSuccessorNeverHad() throws IOException {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB, AOF);
         a.call("SET k 1");
@@ -258,9 +258,9 @@ class ReplicationTest {
         a.call("SET k lost");
         nodes.stop(a);
         var successor = nodes.start("b", portB, AOF);
-        assertEquals(Role.FOLLOWER, successor.status().getRole());
+        assertEquals(Role.REPLICA, successor.status().getRole());
         assertTrue(successor.promise(2, "S").getGranted());
-        assertTrue(successor.lead(2, "S").getLeading());
+        assertTrue(successor.promote(2, "S").getPromoted());
         successor.call("SET other 2");
 
         var old = nodes.start("a", portA, AOF);
@@ -299,7 +299,7 @@ class ReplicationTest {
             }
         }
         b.call("REPLICAOF 127.0.0.1 " + portA);
-        TestNode.await("a part of the snapshot", () -> b.follower().syncBytes() > 0);
+        TestNode.await("a part of the snapshot", () -> b.masterLink().syncBytes() > 0);
         boolean midway = b.status().getKeys() == 1;
         nodes.stop(a);
         if (midway && b.status().getKeys() == 1) {
@@ -336,7 +336,7 @@ class ReplicationTest {
     }
 
     @Test
-    void writesWaitWhileTheLeaderIsPaused() {
+    void writesWaitWhileTheMasterIsPaused() {
         var a = nodes.start("a", portA, AOF);
         var paused = a.shard.pause(
                 PauseRequest.newBuilder().setEpoch(1).setMilliseconds(300).build());
@@ -370,11 +370,11 @@ class ReplicationTest {
         assertEquals("OK", b.call("SET k 2"));
         nodes.stop(b);
         var again = nodes.start("b", portB, "--replicaof", "127.0.0.1", "" + portA);
-        assertEquals(Role.LEADER, again.status().getRole());
+        assertEquals(Role.MASTER, again.status().getRole());
     }
 
     @Test
-    void aFormerMasterMayNotLeadBeforeItHasTheNewMastersData() {
+    void formerMasterCannotBePromotedBeforeItHasTheNewMastersData() {
         var a = nodes.start("a", portA, AOF);
         assertTrue(a.status().getCaughtUp());
         a.call("REPLICAOF 127.0.0.1 " + portB);
@@ -408,15 +408,15 @@ class ReplicationTest {
     }
 
     @Test
-    void aClusterNodeLeadsOnlyWhenToldTo() {
+    void clusterNodeBecomesMasterOnlyWhenToldTo() {
         var a = nodes.start("a", portA, "--cluster-enabled", "yes");
-        assertEquals(Role.FOLLOWER, a.status().getRole());
+        assertEquals(Role.REPLICA, a.status().getRole());
         assertFalse(a.status().getCaughtUp());
         assertTrue(a.promise(1, "S").getGranted());
-        assertTrue(a.lead(1, "S").getLeading());
+        assertTrue(a.promote(1, "S").getPromoted());
         nodes.stop(a);
         var again = nodes.start("a", portA, "--cluster-enabled", "yes");
-        assertEquals(Role.FOLLOWER, again.status().getRole());
+        assertEquals(Role.REPLICA, again.status().getRole());
         assertEquals(1, again.status().getPromisedEpoch());
     }
 
@@ -435,9 +435,9 @@ class ReplicationTest {
                 mayContinue.join();
             });
             isBlocked.join();
-            long heardAtNs = b.follower().heardAtNs();
-            assertEquals(Role.LEADER, heartbeats.next().getRole());
-            TestNode.await("a heartbeat of the master", () -> b.follower().heardAtNs() != heardAtNs);
+            long heardAtNs = b.masterLink().heardAtNs();
+            assertEquals(Role.MASTER, heartbeats.next().getRole());
+            TestNode.await("a heartbeat of the master", () -> b.masterLink().heardAtNs() != heardAtNs);
             assertTrue(b.status().getLinkUp());
         } finally {
             mayContinue.complete(true);

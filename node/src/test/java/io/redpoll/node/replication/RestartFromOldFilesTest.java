@@ -30,7 +30,7 @@ class RestartFromOldFilesTest {
     private final int portB = Ports.take();
 
     @Test
-    void aLeaderThatLostItsDataDoesNotWipeItsFollowerIfSentinelsWatch() {
+    void aMasterThatLostItsDataDoesNotWipeItsReplicaIfSentinelsWatch() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         b.hasSentinels = true;
@@ -56,7 +56,7 @@ class RestartFromOldFilesTest {
     }
 
     @Test
-    void anEmptyLeaderOfANewerEpochDoesNotWipeItsFollower() {
+    void anEmptyMasterOfANewerEpochDoesNotWipeItsReplica() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         b.hasSentinels = true;
@@ -65,10 +65,10 @@ class RestartFromOldFilesTest {
         nodes.stop(a);
         var empty = nodes.start("a", portA);
         assertTrue(empty.promise(5, "S").getGranted());
-        assertTrue(empty.lead(5, "S").getLeading());
+        assertTrue(empty.promote(5, "S").getPromoted());
         long offers = empty.member.feeds().fullSyncs();
         TestNode.await(
-                "the follower has decided",
+                "the replica has decided",
                 () -> empty.member.feeds().fullSyncs() >= offers + 2 || b.keyspace.size(0) == 0);
         assertEquals("1", b.call("GET k"));
     }
@@ -151,7 +151,7 @@ class RestartFromOldFilesTest {
         var a = nodes.start("a", portA, AOF);
         var coordinator = "S/" + a.member.identity().shardId();
         assertTrue(a.promise(2, coordinator).getGranted());
-        assertTrue(a.lead(2, coordinator).getLeading());
+        assertTrue(a.promote(2, coordinator).getPromoted());
         a.call("SET k 1");
         a.member.identity().join("c".repeat(40));
 
@@ -193,18 +193,18 @@ class RestartFromOldFilesTest {
         var b = replicaWithOldFileSaved(a);
         assertTrue(a.promise(2, "S").getGranted());
         assertTrue(b.promise(2, "S").getGranted());
-        assertTrue(b.lead(2, "S").getLeading());
+        assertTrue(b.promote(2, "S").getPromoted());
         assertTrue(a.follow(2, b).getFollowing());
         b.call("SET k 3");
         a.awaitSync(b);
         var old = restartWithOldFile(b);
-        assertEquals(Role.FOLLOWER, old.status().getRole());
+        assertEquals(Role.REPLICA, old.status().getRole());
         assertFalse(old.status().getCaughtUp());
         assertEquals("3", a.call("GET k"));
 
         assertTrue(old.promise(3, "S").getGranted());
         assertTrue(a.promise(3, "S").getGranted());
-        assertTrue(a.lead(3, "S").getLeading());
+        assertTrue(a.promote(3, "S").getPromoted());
         assertTrue(old.follow(3, a).getFollowing());
         old.awaitSync(a);
         assertEquals("3", old.call("GET k"));

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A node that led a shard without data becomes a replica in another shard, as after CLUSTER MEET and REPLICATE. The
-/// test takes the role of the sentinels.
+/// A node that was the master of a shard without data becomes a replica in another shard, as after CLUSTER MEET
+/// and REPLICATE. The test takes the role of the sentinels.
 @Tag("slow")
 class ShardChangeTest {
     private static final String FIRST = "1".repeat(40);
@@ -66,18 +66,18 @@ class ShardChangeTest {
                 .build();
     }
 
-    private static void lead(TestNode node, int epoch, String shard, ClusterMap map) {
+    private static void promote(TestNode node, int epoch, String shard, ClusterMap map) {
         node.take(map);
         assertTrue(node.promise(epoch, "sentinel/" + shard).getGranted());
-        assertTrue(node.lead(epoch, "sentinel/" + shard, map).getLeading());
+        assertTrue(node.promote(epoch, "sentinel/" + shard, map).getPromoted());
     }
 
     @Test
     void aMasterWithoutDataBecomesAReplicaElsewhere() {
         var full = start("full", Ports.take());
         var met = start("met", port);
-        lead(full, 1, FIRST, apart(full, met));
-        lead(met, 7, SECOND, apart(full, met));
+        promote(full, 1, FIRST, apart(full, met));
+        promote(met, 7, SECOND, apart(full, met));
         assertEquals("OK", full.call("SET k 1"));
 
         met.take(together(full, met));
@@ -102,8 +102,8 @@ class ShardChangeTest {
                         .addSlots(SlotRange.newBuilder()
                                 .setFirst(HashSlot.COUNT - 1)
                                 .setLast(HashSlot.COUNT - 1)));
-        lead(full, 1, FIRST, before.build());
-        lead(other, 1, SECOND, before.build());
+        promote(full, 1, FIRST, before.build());
+        promote(other, 1, SECOND, before.build());
         assertEquals("OK", full.call("SET k 1"));
         var name = "apX"; // a key in the last slot
         assertEquals("OK", other.call("SET " + name + " 1"));
@@ -127,9 +127,9 @@ class ShardChangeTest {
     void itDoesNotCountAsCaughtUpBeforeItHasTheNewData() {
         var full = start("full", Ports.take());
         var met = start("met", port);
-        lead(met, 7, SECOND, apart(full, met));
-        met.take(together(full, met)); // the master of this shard does not lead, and sends nothing
-        assertEquals(Role.FOLLOWER, met.status().getRole());
+        promote(met, 7, SECOND, apart(full, met));
+        met.take(together(full, met)); // the master of this shard was not promoted, and sends nothing
+        assertEquals(Role.REPLICA, met.status().getRole());
         assertEquals(FIRST, met.status().getShardId());
         assertFalse(met.status().getCaughtUp());
         nodes.stop(met);

@@ -185,7 +185,7 @@ class ShutdownTest {
                     .setCoordinator("test")
                     .setIncarnation(promise.getIncarnation())
                     .setPosition(promise.getPosition());
-            assertTrue(shard.lead(request.build()).getLeading());
+            assertTrue(shard.lead(request.build()).getPromoted());
         }
 
         @Override

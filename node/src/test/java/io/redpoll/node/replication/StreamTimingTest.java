@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.command.Connection;
 import io.redpoll.proto.peer.PeerChannels;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
@@ -111,7 +111,7 @@ class StreamTimingTest {
             var unread = ReplicationGrpc.newBlockingV2Stub(channel).stream();
             var hello = Hello.newBuilder().setNodeId("d".repeat(40)).setPort(2);
             assertDoesNotThrow(() ->
-                    unread.write(FollowerMessage.newBuilder().setHello(hello).build()));
+                    unread.write(ReplicaMessage.newBuilder().setHello(hello).build()));
             assertTrue(assertDoesNotThrow(() -> unread.read()).getWelcome().getFull());
             var hasTurn = new CompletableFuture<Boolean>();
 
@@ -127,8 +127,8 @@ class StreamTimingTest {
     @Test
     @Needs(TIME)
     void replicaDoesNotCountAsSilentWhileTheEventLoopIsBlocked(@TempDir Path directory) {
-        try (var follower = new TestNode(directory, Ports.take())) {
-            follower.replicaOf(master);
+        try (var node = new TestNode(directory, Ports.take())) {
+            node.replicaOf(master);
             assertEquals("nil", master.call("GET key"));
             var feed = master.member.feeds().nodes().getLast();
 

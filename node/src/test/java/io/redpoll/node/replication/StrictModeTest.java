@@ -295,14 +295,14 @@ class StrictModeTest {
     /// A replica may have writes that are not on the master's disk. Without a new epoch, a failover would prefer these
     /// to the master's later writes.
     @Test
-    void aRestartedMasterLeadsInANewEpochIfThereAreSentinels() {
+    void restartedMasterNeedsANewEpochIfThereAreSentinels() {
         assertSentinelsAreRemembered();
         master.close();
         master = new TestNode(directory, master.port, "--replication-mode", "strict", "--appendonly", "yes");
-        assertEquals(Role.FOLLOWER, master.status().getRole());
+        assertEquals(Role.REPLICA, master.status().getRole());
         assertTrue(master.status().getCaughtUp());
         master.promise(2, "S");
-        assertTrue(master.lead(2, "S").getLeading());
+        assertTrue(master.promote(2, "S").getPromoted());
     }
 
     private void assertSentinelsAreRemembered() {
@@ -357,7 +357,7 @@ class StrictModeTest {
                 "yes");
         master.take(map(master.entry()).build());
         master.promise(1, "S");
-        assertTrue(master.lead(1, "S").getLeading());
+        assertTrue(master.promote(1, "S").getPromoted());
         replica = new FakeReplica(master);
     }
 

@@ -45,8 +45,8 @@ class SyncCommandsTest {
         return opened(new RespClient(node.port()));
     }
 
-    private RespFollower follower(Node node) throws IOException {
-        return opened(new RespFollower(node.port()));
+    private FakePsyncReplica replica(Node node) throws IOException {
+        return opened(new FakePsyncReplica(node.port()));
     }
 
     private static String info(RespClient peer, String field) throws IOException {
@@ -58,9 +58,9 @@ class SyncCommandsTest {
         return "";
     }
 
-    private static void expect(RespFollower follower, String... commands) throws IOException {
+    private static void expect(FakePsyncReplica replica, String... commands) throws IOException {
         for (var command : commands) {
-            assertEquals(command, follower.next());
+            assertEquals(command, replica.next());
         }
     }
 
@@ -115,8 +115,8 @@ class SyncCommandsTest {
         var node = node();
         var peer = peer(node);
         peer.ask("SET before 1");
-        var follower = follower(node).sync();
-        assertEquals("REDIS0010", new String(follower.file, 0, 9, StandardCharsets.US_ASCII));
+        var replica = replica(node).sync();
+        assertEquals("REDIS0010", new String(replica.file, 0, 9, StandardCharsets.US_ASCII));
         peer.ask("SET a 1");
         peer.ask("GET a");
         peer.ask("MULTI");
@@ -128,7 +128,7 @@ class SyncCommandsTest {
         peer.ask("EVAL \"redis.call('SET', KEYS[1], 1) redis.call('APPEND', KEYS[1], 2)\" 1 d");
         peer.ask("SET d 5");
         expect(
-                follower,
+                replica,
                 "SELECT 0",
                 "SET a 1",
                 "MULTI",
@@ -148,14 +148,14 @@ class SyncCommandsTest {
     void aTransactionSelectsOnlyWhereItGoes() throws IOException {
         var node = node();
         var peer = peer(node);
-        var follower = follower(node).sync();
+        var replica = replica(node).sync();
         for (var command : List.of("MULTI", "SELECT 1", "SET a 1", "SELECT 2", "SET b 2", "EXEC", "SET c 3")) {
             peer.ask(command);
         }
         peer.ask("SELECT 1");
         peer.ask("SET d 4");
         expect(
-                follower,
+                replica,
                 "SELECT 1",
                 "MULTI",
                 "SET a 1",
@@ -171,15 +171,15 @@ class SyncCommandsTest {
     void whatIsRestoredKeepsItsOptions() throws IOException {
         var node = node();
         var peer = peer(node);
-        var follower = follower(node).sync();
+        var replica = replica(node).sync();
         var value = "\\x00\\xc0\\x01\\x0a\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x00";
         assertEquals("+OK", peer.ask("RESTORE a 0 \"" + value + "\""));
         assertEquals("+OK", peer.ask("RESTORE a 4102444800123 \"" + value + "\" absttl replace FREQ 7"));
         assertEquals("+OK", peer.ask("RESTORE a 90000000 \"" + value + "\" REPLACE IDLETIME 7"));
-        assertEquals("SELECT 0", follower.next());
-        assertTrue(follower.next().startsWith("RESTORE a 0 "));
-        assertTrue(follower.next().endsWith(" absttl replace FREQ 7"));
-        var last = follower.next();
+        assertEquals("SELECT 0", replica.next());
+        assertTrue(replica.next().startsWith("RESTORE a 0 "));
+        assertTrue(replica.next().endsWith(" absttl replace FREQ 7"));
+        var last = replica.next();
         assertTrue(last.endsWith(" REPLACE IDLETIME 7 ABSTTL"), last);
         assertEquals(peer.ask("PEXPIRETIME a"), ":" + last.split(" ", -1)[2]);
     }
@@ -188,7 +188,7 @@ class SyncCommandsTest {
     void aKeyThatIsOverGoesWhenItIsLookedAtForThoseWhoWait() throws IOException {
         var node = node("--enable-debug-command", "yes");
         var peer = peer(node);
-        var follower = follower(node).sync();
+        var replica = replica(node).sync();
         peer.ask("DEBUG SET-ACTIVE-EXPIRE 0");
         var waiting = peer(node);
         waiting.send("BLPOP k 0");
@@ -198,12 +198,12 @@ class SyncCommandsTest {
             peer.ask(command);
         }
         peer.ask("EXEC");
-        assertEquals("SELECT 0", follower.next());
-        assertEquals("MULTI", follower.next());
-        assertEquals("RPUSH k a", follower.next());
-        assertEquals("PEXPIREAT k 4102444800123", follower.next());
-        assertTrue(follower.next().startsWith("PEXPIREAT k "));
-        expect(follower, "EXEC", "DEL k");
+        assertEquals("SELECT 0", replica.next());
+        assertEquals("MULTI", replica.next());
+        assertEquals("RPUSH k a", replica.next());
+        assertEquals("PEXPIREAT k 4102444800123", replica.next());
+        assertTrue(replica.next().startsWith("PEXPIREAT k "));
+        expect(replica, "EXEC", "DEL k");
         assertEquals("1", info(peer, "blocked_clients"));
     }
 
@@ -211,11 +211,11 @@ class SyncCommandsTest {
     void aRecordLargerThanAPieceArrivesWhole() throws IOException {
         var node = node();
         var peer = peer(node);
-        var follower = follower(node).sync();
+        var replica = replica(node).sync();
         var large = "x".repeat(300_000);
         peer.ask("SET large " + large);
         peer.ask("SET small 1");
-        expect(follower, "SELECT 0", "SET large " + large, "SET small 1");
+        expect(replica, "SELECT 0", "SET large " + large, "SET small 1");
     }
 
     @Test
@@ -223,19 +223,19 @@ class SyncCommandsTest {
         var node = node();
         var peer = peer(node);
         peer.ask("SET before 1");
-        var follower = follower(node);
-        assertEquals("+OK", follower.ask("REPLCONF capa eof capa psync2"));
-        assertEquals("+FULLRESYNC", follower.psync("?", -1));
-        assertEquals(40, follower.id.length());
+        var replica = replica(node);
+        assertEquals("+OK", replica.ask("REPLCONF capa eof capa psync2"));
+        assertEquals("+FULLRESYNC", replica.psync("?", -1));
+        assertEquals(40, replica.id.length());
         peer.ask("SET a 1");
-        expect(follower, "SELECT 0", "SET a 1");
-        follower.close();
+        expect(replica, "SELECT 0", "SET a 1");
+        replica.close();
         peer.ask("SET b 2");
 
-        var again = follower(node);
+        var again = replica(node);
         assertEquals("+OK", again.ask("REPLCONF capa psync2"));
-        assertEquals("+CONTINUE", again.psync(follower.id, follower.offset + 1));
-        assertEquals(follower.id, again.id);
+        assertEquals("+CONTINUE", again.psync(replica.id, replica.offset + 1));
+        assertEquals(replica.id, again.id);
         peer.ask("SET c 3");
         expect(again, "SET b 2", "SET c 3");
         assertEquals("1", info(peer, "sync_full"));
@@ -248,14 +248,14 @@ class SyncCommandsTest {
         var node = node("--enable-debug-command", "local");
         var peer = peer(node);
         assertEquals("+OK", peer.ask("DEBUG POPULATE 100000"));
-        var follower = follower(node);
-        assertEquals("+OK", follower.ask("REPLCONF capa early-offset"));
-        assertEquals("+FULLRESYNC", follower.psync("?", -1));
+        var replica = replica(node);
+        assertEquals("+OK", replica.ask("REPLCONF capa early-offset"));
+        assertEquals("+FULLRESYNC", replica.psync("?", -1));
         peer.ask("SET a 1");
-        expect(follower, "SELECT 0", "SET a 1");
+        expect(replica, "SELECT 0", "SET a 1");
 
-        var again = follower(node);
-        assertEquals("+CONTINUE", again.psync(follower.id, follower.offset + 1));
+        var again = replica(node);
+        assertEquals("+CONTINUE", again.psync(replica.id, replica.offset + 1));
         peer.ask("SET b 2");
         expect(again, "SET b 2");
     }
@@ -264,10 +264,10 @@ class SyncCommandsTest {
     void allReplicasCountTheSameBytes() throws IOException {
         var node = node();
         var peer = peer(node);
-        var first = follower(node);
+        var first = replica(node);
         first.psync("?", -1);
         peer.ask("SET a 1");
-        var second = follower(node);
+        var second = replica(node);
         second.psync("?", -1);
         peer.ask("SET b 2");
         expect(second, "SELECT 0", "SET b 2");
@@ -280,21 +280,21 @@ class SyncCommandsTest {
     void whoIsNotWhereTheStreamIsGetsEverything() throws IOException {
         var node = node("--repl-backlog-size", "100kb");
         var peer = peer(node);
-        var follower = follower(node);
-        follower.psync("?", -1);
+        var replica = replica(node);
+        replica.psync("?", -1);
         peer.ask("SET a 1");
-        expect(follower, "SELECT 0", "SET a 1");
-        assertEquals("+FULLRESYNC", follower(node).psync("f".repeat(40), follower.offset + 1));
-        assertEquals("+FULLRESYNC", follower(node).psync(follower.id, follower.offset + 2));
-        long missed = follower.offset + 1;
+        expect(replica, "SELECT 0", "SET a 1");
+        assertEquals("+FULLRESYNC", replica(node).psync("f".repeat(40), replica.offset + 1));
+        assertEquals("+FULLRESYNC", replica(node).psync(replica.id, replica.offset + 2));
+        long missed = replica.offset + 1;
         for (int i = 0; i < 10; i++) {
             peer.ask("SET large " + "x".repeat(50_000));
         }
         for (int i = 0; i < 10; i++) {
-            follower.next();
+            replica.next();
         }
-        assertEquals("+CONTINUE", follower(node).psync(follower.id, follower.offset + 1));
-        assertEquals("+FULLRESYNC", follower(node).psync(follower.id, missed));
+        assertEquals("+CONTINUE", replica(node).psync(replica.id, replica.offset + 1));
+        assertEquals("+FULLRESYNC", replica(node).psync(replica.id, missed));
         assertEquals("3", info(peer, "sync_partial_err"));
     }
 
@@ -302,12 +302,12 @@ class SyncCommandsTest {
     void itIsSeenAsAReplica() throws IOException {
         var node = node();
         var peer = peer(node);
-        var follower = follower(node);
-        follower.ask("REPLCONF listening-port 7001 ip-address 10.1.2.3");
-        follower.psync("?", -1);
+        var replica = replica(node);
+        replica.ask("REPLCONF listening-port 7001 ip-address 10.1.2.3");
+        replica.psync("?", -1);
         peer.ask("SET a 1");
-        expect(follower, "SELECT 0", "SET a 1");
-        follower.send("REPLCONF ACK " + follower.offset);
+        expect(replica, "SELECT 0", "SET a 1");
+        replica.send("REPLCONF ACK " + replica.offset);
         var end = info(peer, "master_repl_offset");
         Await.until(
                 "the acknowledgement shows",
@@ -317,7 +317,7 @@ class SyncCommandsTest {
         assertEquals("[$master, :" + end + ", [[$10.1.2.3, $7001, $" + end + "]]]", peer.ask("ROLE"));
         assertTrue(peer.ask("CLIENT LIST TYPE replica").contains(" flags=S "));
         assertEquals(":1", peer.ask("CLIENT KILL TYPE slave"));
-        assertEquals("(closed)", follower.next());
+        assertEquals("(closed)", replica.next());
         Await.until("it is gone", () -> info(peer, "connected_slaves").equals("0"));
     }
 
@@ -347,57 +347,57 @@ class SyncCommandsTest {
     void waitAsksForItsAcknowledgement() throws IOException {
         var node = node();
         var peer = peer(node);
-        var follower = follower(node);
-        follower.psync("?", -1);
+        var replica = replica(node);
+        replica.psync("?", -1);
         peer.ask("SET a 1");
         assertEquals(":0", peer.ask("WAIT 0 0"));
         peer.send("WAIT 1 10000");
-        expect(follower, "SELECT 0", "SET a 1", "REPLCONF GETACK *");
-        follower.send("REPLCONF ACK " + follower.offset);
+        expect(replica, "SELECT 0", "SET a 1", "REPLCONF GETACK *");
+        replica.send("REPLCONF ACK " + replica.offset);
         assertEquals(":1", peer.read());
         assertEquals(":1", peer.ask("WAIT 1 0"));
         var inScript = "EVAL \"return redis.call('WAIT', 1, 0)\" 0";
         assertEquals(":1", peer.ask(inScript));
         peer.ask("SET a 2");
         assertEquals(":0", peer.ask(inScript), "it does not wait");
-        expect(follower, "SET a 2");
-        follower.send("REPLCONF ACK " + follower.offset + " FACK " + follower.offset);
+        expect(replica, "SET a 2");
+        replica.send("REPLCONF ACK " + replica.offset + " FACK " + replica.offset);
         assertEquals("[:0, :1]", peer.ask("WAITAOF 0 1 10000"));
     }
 
     @Test
     @Needs(TIME)
     void thereIsASignOfLife() throws IOException {
-        var follower = follower(node("--repl-ping-replica-period", "1")).sync();
-        expect(follower, "PING", "PING");
+        var replica = replica(node("--repl-ping-replica-period", "1")).sync();
+        expect(replica, "PING", "PING");
     }
 
     @Test
     void messagesOfChannelsGoAlong() throws IOException {
         var node = node();
         var peer = peer(node);
-        var follower = follower(node).sync();
+        var replica = replica(node).sync();
         peer.ask("PUBLISH news today");
         peer.ask("SPUBLISH news.shard today");
-        expect(follower, "PUBLISH news today", "SPUBLISH news.shard today");
+        expect(replica, "PUBLISH news today", "SPUBLISH news.shard today");
     }
 
     @Test
     void aReplicaThatWantsAReplyIsDisconnected() throws IOException {
-        var follower = follower(node()).sync();
-        follower.send("");
-        follower.send("SYNC");
-        follower.send("REPLCONF GETACK *");
-        follower.send("PING");
-        assertEquals("(closed)", follower.next());
+        var replica = replica(node()).sync();
+        replica.send("");
+        replica.send("SYNC");
+        replica.send("REPLCONF GETACK *");
+        replica.send("PING");
+        assertEquals("(closed)", replica.next());
     }
 
     @Test
     void repliesBeforeTheStreamArriveBeforeIt() throws IOException {
-        var follower = follower(node());
-        follower.send("REPLCONF capa eof\r\nPSYNC ? -1");
-        assertEquals("+OK", follower.ask(""));
-        assertNotEquals("", follower.ask(""));
+        var replica = replica(node());
+        replica.send("REPLCONF capa eof\r\nPSYNC ? -1");
+        assertEquals("+OK", replica.ask(""));
+        assertNotEquals("", replica.ask(""));
     }
 
     @Test
@@ -407,12 +407,12 @@ class SyncCommandsTest {
         for (int i = 0; i < 1000; i++) {
             peer.ask("SET key:" + i + " " + i);
         }
-        var follower = follower(node);
-        follower.ask("REPLCONF rdb-only 1");
-        follower.sync();
-        assertTrue(follower.file.length > 10_000);
-        assertEquals("(closed)", follower.next());
-        var functions = follower(node);
+        var replica = replica(node);
+        replica.ask("REPLCONF rdb-only 1");
+        replica.sync();
+        assertTrue(replica.file.length > 10_000);
+        assertEquals("(closed)", replica.next());
+        var functions = replica(node);
         functions.ask("REPLCONF rdb-only 1 rdb-filter-only functions");
         functions.sync();
         assertTrue(functions.file.length < 200);
@@ -423,7 +423,7 @@ class SyncCommandsTest {
     void whoTakesTooLittleIsDisconnected() throws IOException {
         var node = node("--client-output-buffer-limit", "replica 1mb 0 0");
         var peer = peer(node);
-        follower(node).sync();
+        replica(node).sync();
         assertEquals("1", info(peer, "connected_slaves"));
         for (int i = 0; i < 200; i++) {
             peer.ask("SET large " + "x".repeat(100_000));
@@ -434,14 +434,14 @@ class SyncCommandsTest {
     @Test
     void aBacklogThatNobodyNeedsIsGivenUp() throws IOException {
         var node = node("--repl-backlog-ttl", "1");
-        var follower = follower(node);
-        follower.psync("?", -1);
-        follower.close();
+        var replica = replica(node);
+        replica.psync("?", -1);
+        replica.close();
         var peer = peer(node);
         Await.until("it is gone", () -> {
-            try (var other = new RespFollower(node.port())) {
-                return other.psync(follower.id, follower.offset + 1).equals("+FULLRESYNC")
-                        && !other.id.equals(follower.id);
+            try (var other = new FakePsyncReplica(node.port())) {
+                return other.psync(replica.id, replica.offset + 1).equals("+FULLRESYNC")
+                        && !other.id.equals(replica.id);
             }
         });
         assertEquals("+OK", peer.ask("SET a 1"));
@@ -452,13 +452,13 @@ class SyncCommandsTest {
         var master = node();
         var peer = peer(master);
         peer.ask("SET before 1");
-        var replica = node("--replicaof", "127.0.0.1 " + master.port());
-        var watching = peer(replica);
+        var middle = node("--replicaof", "127.0.0.1 " + master.port());
+        var watching = peer(middle);
         Await.until("it follows", () -> info(watching, "master_link_status").equals("up"));
-        var follower = follower(replica).sync();
-        assertTrue(new String(follower.file, StandardCharsets.ISO_8859_1).contains("before"));
+        var replica = replica(middle).sync();
+        assertTrue(new String(replica.file, StandardCharsets.ISO_8859_1).contains("before"));
         peer.ask("SET a 1");
-        expect(follower, "SELECT 0", "SET a 1");
+        expect(replica, "SELECT 0", "SET a 1");
     }
 
     @Test

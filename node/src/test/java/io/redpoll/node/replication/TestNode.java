@@ -189,7 +189,7 @@ final class TestNode implements AutoCloseable {
                     new ClusterCommands(
                             state, NodeAnnouncement.of(config, identity.nodeId(), directory), keyspace, journal::end),
                     new CommandCommands(dispatch::table),
-                    new MigrateCommands(new KeyMigrator(dispatch, peers, new TlsContext(), timer), state::leadership),
+                    new MigrateCommands(new KeyMigrator(dispatch, peers, new TlsContext(), timer), state::masterPeriod),
                     new DumpCommands(() -> RdbVersion.AUTO),
                     new SyncCommands(member),
                     new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table)),
@@ -226,8 +226,8 @@ final class TestNode implements AutoCloseable {
         return shard.status(StatusRequest.getDefaultInstance());
     }
 
-    MasterLink follower() {
-        return Objects.requireNonNull(member.follower());
+    MasterLink masterLink() {
+        return Objects.requireNonNull(member.masterLink());
     }
 
     PromiseReply promise(long epoch, String coordinator) {
@@ -249,17 +249,17 @@ final class TestNode implements AutoCloseable {
         }
     }
 
-    /// Tells the node to lead as in a cluster, with the map in the request.
-    LeadReply lead(long epoch, String coordinator, ClusterMap map) {
+    /// Tells the node to become the master as in a cluster, with the map in the request.
+    LeadReply promote(long epoch, String coordinator, ClusterMap map) {
         return shard.lead(leadRequest(epoch, coordinator, promised).setMap(map).build());
     }
 
-    LeadReply lead(long epoch, String coordinator) {
-        return lead(epoch, coordinator, promised);
+    LeadReply promote(long epoch, String coordinator) {
+        return promote(epoch, coordinator, promised);
     }
 
     /// @param promise the node's reply to the coordinator
-    LeadReply lead(long epoch, String coordinator, PromiseReply promise) {
+    LeadReply promote(long epoch, String coordinator, PromiseReply promise) {
         return shard.lead(leadRequest(epoch, coordinator, promise).build());
     }
 
@@ -271,12 +271,12 @@ final class TestNode implements AutoCloseable {
                 .setPosition(promise.getPosition());
     }
 
-    FollowReply follow(long epoch, TestNode leader) {
+    FollowReply follow(long epoch, TestNode master) {
         return shard.follow(FollowRequest.newBuilder()
                 .setEpoch(epoch)
-                .setLeaderId(leader.status().getNodeId())
-                .setLeaderHost("127.0.0.1")
-                .setLeaderPort(leader.port)
+                .setMasterId(master.status().getNodeId())
+                .setMasterHost("127.0.0.1")
+                .setMasterPort(master.port)
                 .build());
     }
 
@@ -299,22 +299,22 @@ final class TestNode implements AutoCloseable {
     }
 
     /// Makes it follow another node by REPLICAOF, and waits until it does.
-    void replicaOf(TestNode leader) {
+    void replicaOf(TestNode master) {
         await(
                 "OK from REPLICAOF",
-                () -> call("REPLICAOF 127.0.0.1 " + leader.port).equals("OK"));
-        awaitSync(leader);
+                () -> call("REPLICAOF 127.0.0.1 " + master.port).equals("OK"));
+        awaitSync(master);
     }
 
-    /// Waits until it has all data of the leader.
-    void awaitSync(TestNode leader) {
-        await("the replica to have everything", () -> status().getLinkUp() && hasEverything(leader));
+    /// Waits until it has all data of the master.
+    void awaitSync(TestNode master) {
+        await("the replica to have everything", () -> status().getLinkUp() && hasEverything(master));
     }
 
-    private boolean hasEverything(TestNode leader) {
+    private boolean hasEverything(TestNode master) {
         var id = status().getNodeId();
-        return leader.member.feeds().nodes().stream()
-                .anyMatch(feed -> feed.nodeId().equals(id) && feed.received() == leader.journal.end());
+        return master.member.feeds().nodes().stream()
+                .anyMatch(feed -> feed.nodeId().equals(id) && feed.received() == master.journal.end());
     }
 
     static void await(String what, BooleanSupplier condition) {

@@ -1,6 +1,6 @@
 package io.redpoll.node.replication;
 
-import static io.redpoll.node.replication.FakeLeader.command;
+import static io.redpoll.node.replication.FakeMaster.command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.TestServers;
@@ -50,13 +50,13 @@ class ValuesInPartsTest {
 
     @Test
     void aReplicaKeepsItsDataAndFunctionsUntilTheNewOnesAreComplete() throws Exception {
-        try (var leader = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
             peer.ask("SET own 1");
             loadFunction(peer, "old");
-            peer.ask("REPLICAOF 127.0.0.1 " + leader.port);
-            var first = leader.next();
+            peer.ask("REPLICAOF 127.0.0.1 " + master.port);
+            var first = master.next();
             first.welcome();
             var library = LIBRARY.formatted("new", "new");
             first.snapshot(command("FUNCTION", "LOAD", library), false, false);
@@ -64,7 +64,7 @@ class ValuesInPartsTest {
             first.snapshot(set.substring(0, 20), true, false);
             first.hangUp();
 
-            var second = leader.next();
+            var second = master.next();
             assertEquals("$1", peer.ask("GET own"));
             assertEquals(":1", peer.ask("FCALL_RO old 0"));
             second.welcome();
@@ -79,18 +79,18 @@ class ValuesInPartsTest {
 
     @Test
     void aConnectionMayBreakWithinARecord() throws Exception {
-        try (var leader = new FakeLeader();
+        try (var master = new FakeMaster();
                 var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
-            peer.ask("REPLICAOF 127.0.0.1 " + leader.port);
-            var first = leader.next();
+            peer.ask("REPLICAOF 127.0.0.1 " + master.port);
+            var first = master.next();
             first.welcome();
             first.snapshot("", false, true);
-            var record = FakeLeader.frame(command("SET", "key", "value"));
+            var record = FakeMaster.frame(command("SET", "key", "value"));
             first.frames(1000, record.substring(0, 24), true);
             first.hangUp();
 
-            var second = leader.next();
+            var second = master.next();
             assertEquals(1000, second.hello().getOffset());
             second.goOn();
             second.frames(1000, record.substring(0, 16), true);

@@ -14,12 +14,12 @@ import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ClusterUsers;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.LeadRequest;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.PromiseRequest;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.SentinelEntry;
@@ -201,20 +201,20 @@ class PeerRightsTest {
                 var member = new TestPeer(node.port(), PeerLogin.CLUSTER_USER, SECRET);
                 var outsider = new TestPeer(node.port(), "replica", "replica")) {
             var replicaId = "b".repeat(40);
-            lead(member, replicaId);
+            promote(member, replicaId);
             var hello = Hello.newBuilder().setShardId(member.status().getShardId());
             var newer = hello.clone().setNodeId("f".repeat(40)).setPromisedEpoch(7);
             for (var claim : List.of(newer, hello.clone().setNodeId(replicaId))) {
                 var refusal = introduce(outsider, claim).getRefusal().getReason();
                 assertTrue(refusal.contains("cluster-secret"), refusal);
-                assertEquals(Role.LEADER, member.status().getRole());
+                assertEquals(Role.MASTER, member.status().getRole());
             }
             assertTrue(introduce(outsider, Hello.newBuilder().setNodeId("f".repeat(40)))
                     .hasWelcome());
         }
     }
 
-    private static void lead(TestPeer member, String replicaId) {
+    private static void promote(TestPeer member, String replicaId) {
         var shardId = "1".repeat(40);
         var promise = member.shard()
                 .promise(PromiseRequest.newBuilder()
@@ -243,7 +243,7 @@ class PeerRightsTest {
                         .setPosition(promise.getPosition())
                         .setMap(map)
                         .build());
-        assertTrue(reply.getLeading(), reply.getReason());
+        assertTrue(reply.getPromoted(), reply.getReason());
         Await.until(
                 "the node has the map",
                 () -> member.shard()
@@ -256,10 +256,10 @@ class PeerRightsTest {
     }
 
     /// Returns the first message of the master.
-    private static LeaderMessage introduce(TestPeer replica, Hello.Builder hello) throws Exception {
+    private static MasterMessage introduce(TestPeer replica, Hello.Builder hello) throws Exception {
         var stream =
                 ReplicationGrpc.newBlockingV2Stub(replica.channel).withDeadlineAfter(30, TimeUnit.SECONDS).stream();
-        stream.write(FollowerMessage.newBuilder().setHello(hello).build());
+        stream.write(ReplicaMessage.newBuilder().setHello(hello).build());
         return Objects.requireNonNull(stream.read());
     }
 
@@ -274,7 +274,7 @@ class PeerRightsTest {
             var ofSentinel = sentinel.watch();
             admin.ask(change);
             Await.until("the stream ends", ofApp::hasEnded);
-            assertEquals(Role.LEADER, ofSentinel.next().getRole());
+            assertEquals(Role.MASTER, ofSentinel.next().getRole());
         }
     }
 
@@ -311,7 +311,7 @@ class PeerRightsTest {
                 var replica = new TestPeer(node.port(), "replica", "replica");
                 var app = new TestPeer(node.port(), "app", "app");
                 var other = new TestPeer(node.port(), "app", "app")) {
-            assertEquals(Role.LEADER, replica.shard().status(large).getRole());
+            assertEquals(Role.MASTER, replica.shard().status(large).getRole());
             assertThrows(StatusRuntimeException.class, () -> app.shard().status(large));
             var tooMany = assertThrows(StatusRuntimeException.class, () -> {
                 for (int i = 0; i < 20; i++) {
@@ -334,7 +334,7 @@ class PeerRightsTest {
                 reply = connections.getLast().ask("UPGRADE");
             }
             assertEquals("-ERR max number of peers reached", reply);
-            assertEquals(Role.LEADER, replica.status().getRole());
+            assertEquals(Role.MASTER, replica.status().getRole());
         } finally {
             for (var connection : connections) {
                 connection.close();

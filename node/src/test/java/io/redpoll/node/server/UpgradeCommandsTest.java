@@ -110,10 +110,10 @@ class UpgradeCommandsTest {
 
     /// Checks an existing stream and a new connection.
     private static void assertConnected(TestPeer.Heartbeats existing, int port) {
-        assertEquals(Role.LEADER, existing.next().getRole());
+        assertEquals(Role.MASTER, existing.next().getRole());
         Await.until("a new peer connects", () -> {
             try (var another = new TestPeer(port, "", "hush")) {
-                return another.watch().next().getRole() == Role.LEADER;
+                return another.watch().next().getRole() == Role.MASTER;
             }
         });
     }

@@ -130,7 +130,7 @@ public enum Diagnosis {
                 && shard.node(newer).map(verdicts).filter(Verdict::down).isPresent()) {
             return true;
         }
-        boolean hasLostData = !master.getCaughtUp() || (master.getMissedLeader() && dataEpoch(master) < shard.epoch());
+        boolean hasLostData = !master.getCaughtUp() || (master.getMissedMaster() && dataEpoch(master) < shard.epoch());
         var complete = shard.nodes().stream()
                 .map(verdicts)
                 .map(Verdict::observation)
@@ -185,7 +185,7 @@ public enum Diagnosis {
     /// Whether the master of an epoch may have writes that none of these nodes has. A former master does not report
     /// that, because it continues its own epoch after a restart.
     private static boolean haveAllMissed(List<StatusReply> nodes, long epoch) {
-        return !nodes.isEmpty() && nodes.stream().allMatch(node -> node.getMissedLeader() || dataEpoch(node) < epoch);
+        return !nodes.isEmpty() && nodes.stream().allMatch(node -> node.getMissedMaster() || dataEpoch(node) < epoch);
     }
 
     /// Whether a replica lost its link too long before the master's last reply. In strict mode, the election itself
@@ -205,7 +205,7 @@ public enum Diagnosis {
 
     /// The epoch that a node leads in; -1 if it does not lead, or claims an impossible epoch.
     public static long leadsSince(StatusReply status) {
-        return status.getRole() == Role.LEADER ? dataEpoch(status) : -1;
+        return status.getRole() == Role.MASTER ? dataEpoch(status) : -1;
     }
 
     /// Whether the last observation of a shard's master shows that it has begun to lead.
@@ -221,6 +221,6 @@ public enum Diagnosis {
 
     /// Whether a node leads, or led until it was restarted and is now waiting for an election.
     static boolean isLastLeader(StatusReply status) {
-        return status.getRole() == Role.LEADER || status.getLeaderId().equals(status.getNodeId());
+        return status.getRole() == Role.MASTER || status.getMasterId().equals(status.getNodeId());
     }
 }

@@ -205,7 +205,7 @@ public final class Election {
         if (!chosen().equals(ballot.shard().master())) {
             events.tell("+selected-slave", ballot.shard(), chosen());
         }
-        long renewedAtNs = clock.nowNs() - TimeUnit.MILLISECONDS.toNanos(winner.getLeaderSilenceMs());
+        long renewedAtNs = clock.nowNs() - TimeUnit.MILLISECONDS.toNanos(winner.getMasterSilenceMs());
         phase = Phase.REQUESTING;
         transport.propose(ballot.appointment(winner), appointment -> committed(appointment, renewedAtNs));
     }
@@ -246,7 +246,7 @@ public final class Election {
 
     /// Clients are notified when the new master leads, not when it is appointed.
     private void led(LeadReply reply) {
-        if (!reply.getLeading()) {
+        if (!reply.getPromoted()) {
             fail("not led: " + reply.getReason());
             return;
         }

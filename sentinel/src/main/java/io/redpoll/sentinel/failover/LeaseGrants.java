@@ -132,7 +132,7 @@ final class LeaseGrants implements Leases {
     boolean stopsWhenCutOff(Shard shard) {
         var last = health.lastObservation(shard.master());
         boolean hasNoTerms = last != null
-                && last.status().getRole() == Role.LEADER
+                && last.status().getRole() == Role.MASTER
                 && last.status().getLeaseMs() == 0;
         return shard.plain() || (isLeased(shard) && !hasNoTerms);
     }

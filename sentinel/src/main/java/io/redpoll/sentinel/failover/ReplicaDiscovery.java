@@ -142,13 +142,13 @@ final class ReplicaDiscovery {
 
     /// Whether a restarted master waits for an election in which its replicas must take part.
     private static boolean mayHaveLostWrites(StatusReply status) {
-        return Diagnosis.isLastLeader(status) && status.getRole() != Role.LEADER && !status.getCaughtUp();
+        return Diagnosis.isLastLeader(status) && status.getRole() != Role.MASTER && !status.getCaughtUp();
     }
 
     /// Whether a node has promised an epoch, and has not been told who leads in it.
     private static boolean awaitsResult(StatusReply status) {
-        return status.getRole() != Role.LEADER
-                && status.getLeaderId().isEmpty()
+        return status.getRole() != Role.MASTER
+                && status.getMasterId().isEmpty()
                 && status.getPromisedEpoch() > status.getPosition().getEpoch();
     }
 
@@ -290,7 +290,7 @@ final class ReplicaDiscovery {
 
     /// Whether a replica has never had a master.
     private static boolean isNew(StatusReply status) {
-        return status.getRole() != Role.LEADER && status.getShardId().isEmpty() && !status.getLinkUp();
+        return status.getRole() != Role.MASTER && status.getShardId().isEmpty() && !status.getLinkUp();
     }
 
     /// Whether the master of the monitored node is a new replica, too. If all nodes are configured as replicas, none
@@ -324,7 +324,7 @@ final class ReplicaDiscovery {
 
     /// The master's INFO may be out of date, so that another node answers at the address of a listed replica.
     private static boolean isForeignMaster(Shard shard, StatusReply status) {
-        return status.getRole() == Role.LEADER
+        return status.getRole() == Role.MASTER
                 && shard.isUnrelated(status.getShardId())
                 && shard.node(status.getNodeId()).isEmpty();
     }

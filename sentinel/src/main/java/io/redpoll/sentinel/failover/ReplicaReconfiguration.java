@@ -92,7 +92,7 @@ public final class ReplicaReconfiguration {
 
     /// Whether a replica follows the shard's master, or tries to.
     public static boolean follows(StatusReply status, Shard shard) {
-        return status.getLeaderId().equals(shard.master().getId()) && Diagnosis.leadsSince(status) < 0;
+        return status.getMasterId().equals(shard.master().getId()) && Diagnosis.leadsSince(status) < 0;
     }
 
     private void forgetFormerNodes(Shard shard) {
@@ -117,9 +117,9 @@ public final class ReplicaReconfiguration {
         return FollowRequest.newBuilder()
                 .setShardId(shard.id())
                 .setEpoch(shard.epoch())
-                .setLeaderId(master.getId())
-                .setLeaderHost(master.getHost())
-                .setLeaderPort(master.getPeerPort())
+                .setMasterId(master.getId())
+                .setMasterHost(master.getHost())
+                .setMasterPort(master.getPeerPort())
                 .build();
     }
 

@@ -348,7 +348,7 @@ final class ShardSupervisor {
                 && shard.strictReplicas() == 0
                 && authority.apply(shard) == Authority.FULL
                 && Diagnosis.isLastLeader(master)
-                && !master.getMissedLeader()
+                && !master.getMissedMaster()
                 && Diagnosis.dataEpoch(master) == shard.epoch()
                 && Diagnosis.successor(shard, node -> verdict(shard, node)).isEmpty();
     }

@@ -107,7 +107,7 @@ final class WatchedNode implements AutoCloseable {
     private static boolean sameRole(StatusReply a, StatusReply b) {
         return a.getRole() == b.getRole()
                 && a.getPromisedEpoch() == b.getPromisedEpoch()
-                && a.getLeaderId().equals(b.getLeaderId())
+                && a.getMasterId().equals(b.getMasterId())
                 && a.getCaughtUp() == b.getCaughtUp()
                 && a.getLinkUp() == b.getLinkUp();
     }

@@ -54,8 +54,8 @@ final class InstanceDescriptions {
         return node(shard, node, node.getHost() + ":" + node.getPort(), "slave")
                 .with("master-link-down-time", 0)
                 .with("master-link-status", status.getLinkUp() ? "ok" : "err")
-                .with("master-host", status.getLeaderId().isEmpty() ? "?" : master.getHost())
-                .with("master-port", status.getLeaderId().isEmpty() ? 0 : master.getPort())
+                .with("master-host", status.getMasterId().isEmpty() ? "?" : master.getHost())
+                .with("master-port", status.getMasterId().isEmpty() ? 0 : master.getPort())
                 .with("slave-priority", ReplicaPriority.of(status))
                 .with("slave-repl-offset", status.getPosition().getOffset())
                 .with("replica-announced", 1);
@@ -65,7 +65,7 @@ final class InstanceDescriptions {
     void info(Shard shard, NodeEntry node, RespWriter reply) {
         var status = status(node);
         var lines = new StringBuilder("# Replication\r\n");
-        if (status.getRole() == Role.LEADER) {
+        if (status.getRole() == Role.MASTER) {
             lines.append("role:master\r\nmaster_repl_offset:")
                     .append(status.getPosition().getOffset());
         } else {
@@ -115,7 +115,7 @@ final class InstanceDescriptions {
         }
         return fields.with("down-after-milliseconds", shard.directives().downAfterMs())
                 .with("info-refresh", silence.ms())
-                .with("role-reported", status(node).getRole() == Role.LEADER ? "master" : "slave")
+                .with("role-reported", status(node).getRole() == Role.MASTER ? "master" : "slave")
                 .with("role-reported-time", silence.ms());
     }
 

@@ -29,7 +29,7 @@ final class ReportedRoles {
         if (former.down() || seen == null) {
             return plane.group().leader().isEmpty(); // a Raft leader may still elect another replica
         }
-        return seen.status().getLeaderId().equals(successor.getId());
+        return seen.status().getMasterId().equals(successor.getId());
     }
 
     private static Shard withMaster(NodeEntry master, Shard shard) {

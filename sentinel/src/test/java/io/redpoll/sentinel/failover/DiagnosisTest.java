@@ -142,15 +142,15 @@ class DiagnosisTest {
     }
 
     private static Verdict leads(long epoch) {
-        return seen(Role.LEADER, epoch);
+        return seen(Role.MASTER, epoch);
     }
 
     private static Verdict follows(long epoch) {
-        return seen(Role.FOLLOWER, epoch);
+        return seen(Role.REPLICA, epoch);
     }
 
     private static Verdict restarted(boolean isCaughtUp) {
-        return seen(complete(5).setCaughtUp(isCaughtUp).setMissedLeader(true));
+        return seen(complete(5).setCaughtUp(isCaughtUp).setMissedMaster(true));
     }
 
     private static Verdict seen(Role role, long epoch) {

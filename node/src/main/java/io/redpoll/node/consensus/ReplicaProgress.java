@@ -4,13 +4,13 @@ import io.redpoll.proto.rpc.Ack;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// What a leader knows of one follower: its position in the journal, and the last time at which it still followed this
-/// leader.
+/// What a master knows of one replica: its position in the journal, and the last time at which it still followed
+/// this master.
 ///
-/// To find out whether it still leads, a leader asks its followers with the next message that it sends. Each
-/// acknowledgement echoes the send time of the last message, which proves that the follower still followed at that
-/// time. Safe for any thread.
-public final class FollowerProgress {
+/// To find out whether it is still the master, a master asks its replicas with the next message that it sends.
+/// Each acknowledgement echoes the send time of the last message, which proves that the replica still followed at
+/// that time. Safe for any thread.
+public final class ReplicaProgress {
     /// Subtracted from the current time to get an initial time that is earlier than anything a client waits for.
     private static final long NEVER_NS = TimeUnit.HOURS.toNanos(1);
 
@@ -19,28 +19,28 @@ public final class FollowerProgress {
     private volatile boolean isDiskFull;
     private volatile long heardAtNs;
 
-    /// The send time of the last message that the follower has acknowledged.
+    /// The send time of the last message that the replica has acknowledged.
     private volatile long confirmedAtNs;
 
     /// The send time of the last message that needs an acknowledgement.
     private volatile long askedAtNs;
 
-    /// The latest time at which a reply to a client began to wait for this follower's acknowledgement.
+    /// The latest time at which a reply to a client began to wait for this replica's acknowledgement.
     private final AtomicLong confirmFromNs;
 
-    public FollowerProgress(long nowNs) {
+    public ReplicaProgress(long nowNs) {
         heardAtNs = nowNs;
         confirmedAtNs = nowNs - NEVER_NS;
         askedAtNs = confirmedAtNs;
         confirmFromNs = new AtomicLong(confirmedAtNs);
     }
 
-    /// The journal position up to which the follower has acknowledged all records.
+    /// The journal position up to which the replica has acknowledged all records.
     public long received() {
         return received;
     }
 
-    /// The journal position up to which the follower has all records on disk.
+    /// The journal position up to which the replica has all records on disk.
     public long durable() {
         return durable;
     }
@@ -53,17 +53,17 @@ public final class FollowerProgress {
         return heardAtNs;
     }
 
-    /// Counts the follower as connected, without an acknowledgement.
+    /// Counts the replica as connected, without an acknowledgement.
     public void heard(long nowNs) {
         heardAtNs = nowNs;
     }
 
-    /// A time at which the follower still recognized this node as its leader.
+    /// A time at which the replica still recognized this node as its master.
     public long confirmedAtNs() {
         return confirmedAtNs;
     }
 
-    /// Called when the follower continues from a position that both journals have.
+    /// Called when the replica continues from a position that both journals have.
     public void goesOnFrom(long position) {
         received = position;
     }
@@ -79,7 +79,7 @@ public final class FollowerProgress {
         return confirmFromNs.get() - askedAtNs > 0 && confirmedAtNs - askedAtNs >= 0;
     }
 
-    /// Called before sending a message that the follower will acknowledge.
+    /// Called before sending a message that the replica will acknowledge.
     public void asked(long atNs) {
         askedAtNs = atNs;
     }

@@ -1,8 +1,8 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.consensus.Follower;
-import io.redpoll.node.consensus.Leader;
+import io.redpoll.node.consensus.FeedReceiver;
+import io.redpoll.node.consensus.Master;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Changes this node's data as a [Follower] decides. Used by the event loop of one [GrpcLink].
-final class FollowerData implements Follower.Node, AutoCloseable {
+/// Changes this node's data as a [FeedReceiver] decides. Used by the event loop of one [GrpcLink].
+final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private static final long CONGESTED_NS = 1_000_000;
     private static final long TURN_MS = 200;
 
@@ -34,8 +34,8 @@ final class FollowerData implements Follower.Node, AutoCloseable {
     private long broadcastNs;
     private volatile boolean isCancelled;
 
-    /// @param onPublished receives the messages that are published on the leader
-    FollowerData(LocalData data, DataLossPolicy dataLoss, Consumer<Publication> onPublished) {
+    /// @param onPublished receives the messages that are published on the master
+    ReplicaData(LocalData data, DataLossPolicy dataLoss, Consumer<Publication> onPublished) {
         this.data = data;
         this.dataLoss = dataLoss;
         this.onPublished = onPublished;
@@ -64,13 +64,13 @@ final class FollowerData implements Follower.Node, AutoCloseable {
     }
 
     @Override
-    public boolean allowsReplacement(Leader leader, String loss) throws IOException, InterruptedException {
-        return dataLoss.allowsReplacement(leader, loss, () -> isCancelled);
+    public boolean allowsReplacement(Master master, String loss) throws IOException, InterruptedException {
+        return dataLoss.allowsReplacement(master, loss, () -> isCancelled);
     }
 
     @Override
-    public boolean savesUnrelatedData(Leader leader) throws InterruptedException {
-        return dataLoss.savesUnrelatedData(leader, () -> isCancelled);
+    public boolean savesUnrelatedData(Master master) throws InterruptedException {
+        return dataLoss.savesUnrelatedData(master, () -> isCancelled);
     }
 
     @Override

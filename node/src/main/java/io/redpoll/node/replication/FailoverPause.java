@@ -7,17 +7,17 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Pauses commands while the shard has no leader, so that they wait instead of failing.
+/// Pauses commands while the shard has no master, so that they wait instead of failing.
 ///
 /// During a planned hand-over, only writes wait at first, until a replica has caught up. Once a node has promised a new
-/// epoch, all commands on the shard's keys wait on that node until it knows the new leader: itself, or another node
-/// that a map or a sentinel names. So a client that is redirected while the nodes have different maps waits at the new
-/// node, instead of being redirected back and forth.
+/// epoch, all commands on the shard's keys wait on that node until it knows the new master: itself, or another
+/// node that a map or a sentinel names. So a client that is redirected while the nodes have different maps waits
+/// at the new node, instead of being redirected back and forth.
 ///
 /// Both pauses have a time limit. The first lasts at most the time requested for the hand-over. The second ends
 /// [#MS_MAX] after the first promise, even if there are several elections; after that, clients get the error that the
 /// cluster is down. Safe for any thread.
-final class LeaderlessPause {
+final class FailoverPause {
     static final long MS_MAX = 2_000;
 
     private final ServingState state;
@@ -29,7 +29,7 @@ final class LeaderlessPause {
     private long vacancy;
     private boolean isOver = true;
 
-    LeaderlessPause(ServingState state, Pauses pauses, ScheduledExecutorService timer) {
+    FailoverPause(ServingState state, Pauses pauses, ScheduledExecutorService timer) {
         this.state = state;
         this.pauses = pauses;
         this.timer = timer;
@@ -41,7 +41,7 @@ final class LeaderlessPause {
     /// @param alsoReads whether commands that only read wait as well
     /// @return the number of the pause
     synchronized long pauseWrites(long milliseconds, boolean alsoReads) {
-        pauses.begin(alsoReads ? ServingState.PAUSED | ServingState.BETWEEN_LEADERS : ServingState.PAUSED);
+        pauses.begin(alsoReads ? ServingState.PAUSED | ServingState.BETWEEN_MASTERS : ServingState.PAUSED);
         long begun = ++pause;
         if (pauseTimeout != null) {
             pauseTimeout.cancel(false);
@@ -58,24 +58,24 @@ final class LeaderlessPause {
     /// Ends the pause with this number, unless another one has replaced it.
     synchronized void endPause(long begun) {
         if (begun == pause) {
-            pauses.end(isOver ? ServingState.PAUSED | ServingState.BETWEEN_LEADERS : ServingState.PAUSED);
+            pauses.end(isOver ? ServingState.PAUSED | ServingState.BETWEEN_MASTERS : ServingState.PAUSED);
         }
     }
 
-    /// Called when it becomes unknown who leads, before anything else changes.
+    /// Called when it becomes unknown which node is the master, before anything else changes.
     synchronized void begin() {
         if (isOver) {
             isOver = false;
-            pauses.begin(ServingState.BETWEEN_LEADERS);
+            pauses.begin(ServingState.BETWEEN_MASTERS);
             long begun = ++vacancy;
             timer.schedule(() -> giveUp(begun), MS_MAX, TimeUnit.MILLISECONDS);
         }
     }
 
-    /// Called when this node is not the leader any more: commands that were paused now wait for the next leader.
+    /// Called when this node is not the master any more: commands that were paused now wait for the next master.
     synchronized void steppedDown() {
         pause++;
-        if (state.is(ServingState.BETWEEN_LEADERS)) {
+        if (state.is(ServingState.BETWEEN_MASTERS)) {
             state.lift(ServingState.PAUSED);
         } else {
             pauses.end(ServingState.PAUSED);
@@ -84,15 +84,15 @@ final class LeaderlessPause {
 
     private synchronized void giveUp(long begun) {
         if (begun == vacancy) {
-            pauses.end(ServingState.BETWEEN_LEADERS);
+            pauses.end(ServingState.BETWEEN_MASTERS);
         }
     }
 
-    /// Called when it is known who leads.
+    /// Called when it is known which node is the master.
     synchronized void end() {
         isOver = true;
         vacancy++;
         pause++;
-        pauses.end(ServingState.PAUSED | ServingState.BETWEEN_LEADERS);
+        pauses.end(ServingState.PAUSED | ServingState.BETWEEN_MASTERS);
     }
 }

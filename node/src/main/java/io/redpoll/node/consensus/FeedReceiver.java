@@ -8,12 +8,12 @@ import io.redpoll.node.journal.Journal;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.rpc.Ack;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.Publication;
 import io.redpoll.proto.rpc.Refusal;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.SnapshotChunk;
 import io.redpoll.proto.rpc.Welcome;
 import java.io.IOException;
@@ -24,23 +24,24 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// The follower's side of the stream, as a state machine: decides when to connect, what to do with each message of
-/// the leader, and when to acknowledge it. [LeaderCheck] decides which leaders are refused.
+/// The replica's side of the stream, as a state machine: decides when to connect, what to do with each message of
+/// the master, and when to acknowledge it. [MasterCheck] decides which masters are refused.
 ///
 /// The caller makes all changes one at a time. Any thread may read the state, and call [#stop()] and [#replaced()].
-public final class Follower {
-    private static final Logger LOG = Logger.getLogger(Follower.class.getName());
+public final class FeedReceiver {
+    private static final Logger LOG = Logger.getLogger(FeedReceiver.class.getName());
     private static final long RETRY_MS_MIN = 20;
     private static final long RETRY_MS_MAX = 200;
 
-    /// The retry delay if the next attempt will probably fail, too, and costs the leader a snapshot or a handshake.
+    /// The retry delay if the next attempt will probably fail, too, and costs the master a snapshot or a
+    /// handshake.
     private static final long OBJECTION_RETRY_MS = 1000;
 
-    /// The retry delay after a disk error. It is long because each attempt may cost the leader a snapshot, and a full
-    /// disk rarely has room again soon.
+    /// The retry delay after a disk error. It is long because each attempt may cost the master a snapshot, and a
+    /// full disk rarely has room again soon.
     private static final long DISK_RETRY_MS = 10_000;
 
-    /// The longest retry delay while the leader's snapshots cannot be applied.
+    /// The longest retry delay while the master's snapshots cannot be applied.
     private static final long FULL_RETRY_MS_MAX = 30_000;
 
     /// The delay of an acknowledgement for which nobody waits.
@@ -49,7 +50,7 @@ public final class Follower {
     /// The reason of a refusal appears in INFO and in the log.
     private static final int REASON_LENGTH_MAX = 1024;
 
-    /// The state of the link to the leader.
+    /// The state of the link to the master.
     public enum Link {
         CONNECT,
         CONNECTING,
@@ -71,15 +72,15 @@ public final class Follower {
 
         boolean isDiskFull();
 
-        /// Whether the data of a leader that lacks some of the data here may replace it.
+        /// Whether the data of a master that lacks some of the data here may replace it.
         ///
         /// @param loss what would be lost
-        boolean allowsReplacement(Leader leader, String loss) throws IOException, InterruptedException;
+        boolean allowsReplacement(Master master, String loss) throws IOException, InterruptedException;
 
-        /// Keeps the data in a file, before a leader replaces it that has no history in common with it.
+        /// Keeps the data in a file, before a master replaces it that has no history in common with it.
         ///
         /// @return false if there was nothing to do, as in a second call
-        boolean savesUnrelatedData(Leader leader) throws InterruptedException;
+        boolean savesUnrelatedData(Master master) throws InterruptedException;
 
         /// Undoes the writes after a position, and keeps them in a file. Returns false if that is not possible.
         boolean cutTo(long position) throws IOException, InterruptedException;
@@ -98,7 +99,7 @@ public final class Follower {
         /// Waits while the append-only file is too far behind, unless the disk is full.
         void awaitDisk();
 
-        /// Called when this node has the leader's data.
+        /// Called when this node has the master's data.
         void linked();
 
         void published(Publication publication);
@@ -111,29 +112,29 @@ public final class Follower {
         /// @param more whether the next part continues these commands
         void add(ByteString commands, boolean more) throws IOException;
 
-        /// Replaces the data and resets the journal. Returns false if the follower was stopped first.
+        /// Replaces the data and resets the journal. Returns false if the replica was stopped first.
         boolean replace() throws IOException, InterruptedException;
 
         @Override
         void close();
     }
 
-    /// The connection to the leader, of which there is at most one. Nothing of an earlier one must be reported.
+    /// The connection to the master, of which there is at most one. Nothing of an earlier one must be reported.
     public interface Transport {
-        void connect(Leader leader);
+        void connect(Master master);
 
-        void send(FollowerMessage message);
+        void send(ReplicaMessage message);
 
         void disconnect();
 
         void schedule(Runnable task, long delayMs);
     }
 
-    /// How the follower introduces itself, and how long it waits for its leader.
+    /// How the replica introduces itself, and how long it waits for its master.
     ///
     /// @param isNeverElected `replica-priority 0`
     /// @param silenceMsMax must be longer than the time between two heartbeats
-    /// @param syncSilenceMsMax the same during a full resynchronization: a leader sends nothing while
+    /// @param syncSilenceMsMax the same during a full resynchronization: a master sends nothing while
     ///     it copies a large value
     public record Settings(String host, int port, boolean isNeverElected, long silenceMsMax, long syncSilenceMsMax) {}
 
@@ -141,21 +142,21 @@ public final class Follower {
     private final Transport transport;
     private final Journal journal;
     private final NodeIdentity identity;
-    private final LeaderCheck check;
+    private final MasterCheck check;
     private final Lease lease;
     private final Settings settings;
     private final MonotonicClock clock;
 
     /// The server that this node was told to follow.
-    private final Leader named;
+    private final Master named;
 
     /// The server that this node actually follows: [#named], or its master if that server is a replica.
-    private volatile Leader leader;
+    private volatile Master master;
 
     private volatile Link link = Link.CONNECT;
     private volatile boolean isStopped;
     private volatile boolean caughtUp;
-    private volatile boolean hasLeadersData;
+    private volatile boolean hasMasterData;
     private volatile @Nullable ReplicationChain upstream;
     private volatile long heardAtNs;
     private volatile long downSinceNs;
@@ -163,16 +164,16 @@ public final class Follower {
     private volatile String lastWarning = "";
 
     private @Nullable Resynchronization resynchronization;
-    private String leaderShardId = "";
+    private String masterShardId = "";
     private boolean wantsEverything;
     private boolean isAckScheduled;
-    private long leaderSentAtNs;
+    private long masterSentAtNs;
     private long retryMs = RETRY_MS_MIN;
     private long fullRetryMs = OBJECTION_RETRY_MS;
 
-    /// @param lease renewed whenever the leader asks for it
+    /// @param lease renewed whenever the master asks for it
     /// @param caughtUp whether the data here is complete, though possibly old
-    public Follower(
+    public FeedReceiver(
             Node node,
             Transport transport,
             Journal journal,
@@ -181,26 +182,26 @@ public final class Follower {
             Lease lease,
             Settings settings,
             MonotonicClock clock,
-            Leader leader,
+            Master master,
             boolean caughtUp) {
         this.node = node;
         this.transport = transport;
         this.journal = journal;
         this.identity = identity;
-        this.check = new LeaderCheck(identity, journal, node::keys, isInCluster);
+        this.check = new MasterCheck(identity, journal, node::keys, isInCluster);
         this.lease = lease;
         this.settings = settings;
         this.clock = clock;
-        this.named = leader;
-        this.leader = leader;
+        this.named = master;
+        this.master = master;
         this.caughtUp = caughtUp;
         this.wantsEverything = node.lacksWrite();
         this.heardAtNs = clock.nowNs();
         this.downSinceNs = heardAtNs;
     }
 
-    public Leader leader() {
-        return leader;
+    public Master master() {
+        return master;
     }
 
     public Link link() {
@@ -217,20 +218,20 @@ public final class Follower {
         return caughtUp && link != Link.SYNC;
     }
 
-    /// Whether it has ever been connected to its leader.
-    public boolean hasLeadersData() {
-        return hasLeadersData;
+    /// Whether it has ever been connected to its master.
+    public boolean hasMasterData() {
+        return hasMasterData;
     }
 
-    /// Whether the leader's data may replace the data here, whatever that is. Never true once this node has received
-    /// the leader's data.
+    /// Whether the master's data may replace the data here, whatever that is. Never true once this node has
+    /// received the master's data.
     public boolean mayReplace() {
-        return leader.mayReplace() && !hasLeadersData;
+        return master.mayReplace() && !hasMasterData;
     }
 
-    /// Takes away the leader's permission to replace the data here, also for later starts.
+    /// Takes away the master's permission to replace the data here, also for later starts.
     public void replaced() {
-        leader = leader.withoutReplacing();
+        master = master.withoutReplacing();
     }
 
     public long heardAtNs() {
@@ -270,8 +271,8 @@ public final class Follower {
         link = Link.CONNECTING;
         heardAtNs = clock.nowNs();
         try {
-            transport.connect(leader);
-            transport.send(FollowerMessage.newBuilder().setHello(hello()).build());
+            transport.connect(master);
+            transport.send(ReplicaMessage.newBuilder().setHello(hello()).build());
         } catch (RuntimeException e) {
             retry("cannot connect: " + ErrorText.of(e));
         }
@@ -293,7 +294,7 @@ public final class Follower {
         return hello.setHasKeys(hello.getHistoryCount() == 0 && node.keys() > 0).build();
     }
 
-    /// Whether an operator has named the leader, so that it may be any kind of server.
+    /// Whether an operator has named the master, so that it may be any kind of server.
     public boolean isNamedByAddress() {
         return named.id().isEmpty();
     }
@@ -301,7 +302,7 @@ public final class Follower {
     /// Closes the connection, and does not open another one.
     public void disconnect() {
         transport.disconnect();
-        leaderSentAtNs = 0; // the next leader has another clock
+        masterSentAtNs = 0; // the next master has another clock
         var incomplete = resynchronization;
         resynchronization = null;
         if (incomplete != null) {
@@ -326,10 +327,10 @@ public final class Follower {
     public void retry(String reason) {
         if (!lastWarning.equals(reason)) {
             lastWarning = reason;
-            LOG.log(Level.WARNING, "Not following {0}: {1}", new Object[] {leader, reason});
+            LOG.log(Level.WARNING, "Not following {0}: {1}", new Object[] {master, reason});
         }
-        if (!leader.isAt(named)) {
-            leader = leader.movedTo(named.host(), named.port());
+        if (!master.isAt(named)) {
+            master = master.movedTo(named.host(), named.port());
         }
         reconnect();
     }
@@ -340,7 +341,7 @@ public final class Follower {
         retry(reason);
     }
 
-    /// Reconnects if the leader has been silent for too long. Called regularly.
+    /// Reconnects if the master has been silent for too long. Called regularly.
     public void tick() {
         long silenceMsMax = link == Link.SYNC ? settings.syncSilenceMsMax() : settings.silenceMsMax();
         if (link != Link.CONNECT && clock.nowNs() - heardAtNs > TimeUnit.MILLISECONDS.toNanos(silenceMsMax)) {
@@ -348,13 +349,13 @@ public final class Follower {
         }
     }
 
-    /// Called when the leader has answered outside of the stream, which it may be too busy to send.
-    public void leaderIsAlive() {
+    /// Called when the master has answered outside of the stream, which it may be too busy to send.
+    public void masterIsAlive() {
         heardAtNs = clock.nowNs();
     }
 
-    /// Handles the next message of the leader.
-    public void received(LeaderMessage message) {
+    /// Handles the next message of the master.
+    public void received(MasterMessage message) {
         if (isStopped) {
             return;
         }
@@ -369,7 +370,7 @@ public final class Follower {
                 case MESSAGE_NOT_SET -> {}
             }
         } catch (IllegalArgumentException outOfPlace) {
-            wantsEverything |= message.hasFrames(); // the journal may have a record that the leader lacks
+            wantsEverything |= message.hasFrames(); // the journal may have a record that the master lacks
             retry("its journal does not continue at the end of the one here: " + outOfPlace.getMessage());
         } catch (IllegalStateException unusable) {
             cannotApply(unusable);
@@ -385,7 +386,7 @@ public final class Follower {
     /// If the journal already has the record, this node must not become the master before a full resynchronization.
     private void cannotApply(IllegalStateException failure) {
         LOG.log(Level.SEVERE, "Cannot apply what {0} sent: a full resynchronization follows: {1}", new Object[] {
-            leader, ErrorText.of(failure)
+            master, ErrorText.of(failure)
         });
         if (node.lacksWrite()) {
             caughtUp = false;
@@ -399,20 +400,20 @@ public final class Follower {
     /// Handles a refusal. The configuration may name a node that has since become a replica. If sentinels watch that
     /// replica, this node follows the replica's master instead, so that the sentinels can find this node.
     private void refused(Refusal refusal) {
-        boolean isElsewhere = HostAndPort.isValid(refusal.getLeaderHost(), refusal.getLeaderPort())
-                && !(refusal.getLeaderHost().equals(settings.host()) && refusal.getLeaderPort() == settings.port());
-        if (!isNamedByAddress() || !leader.isAt(named) || !isElsewhere) {
+        boolean isElsewhere = HostAndPort.isValid(refusal.getMasterHost(), refusal.getMasterPort())
+                && !(refusal.getMasterHost().equals(settings.host()) && refusal.getMasterPort() == settings.port());
+        if (!isNamedByAddress() || !master.isAt(named) || !isElsewhere) {
             var reason = refusal.getReason();
             retry(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
             return;
         }
-        leader = leader.movedTo(refusal.getLeaderHost(), refusal.getLeaderPort());
-        LOG.log(Level.INFO, "{0} is a replica: following its master {1}", new Object[] {named, leader});
+        master = master.movedTo(refusal.getMasterHost(), refusal.getMasterPort());
+        LOG.log(Level.INFO, "{0} is a replica: following its master {1}", new Object[] {named, master});
         reconnect();
     }
 
     private void welcome(Welcome welcome) throws IOException, InterruptedException {
-        if (link != Link.CONNECTING || !LeaderCheck.isWellFormed(welcome)) {
+        if (link != Link.CONNECTING || !MasterCheck.isWellFormed(welcome)) {
             retryLater("it sent an unexpected or invalid greeting");
             return;
         }
@@ -426,26 +427,26 @@ public final class Follower {
             LOG.log(
                     Level.INFO,
                     "{0} has replaced its data by that of another master, as an operator requested: this replica does the same",
-                    leader);
+                    master);
             reconnectToReplaceData();
             return;
         }
         if (!isNamedByAddress() && !mayReplace() && check.isOfFormerShard(welcome)) {
-            LOG.log(Level.INFO, "The sentinels undo a REPLICAOF: the data of {0} replaces the data here", leader);
+            LOG.log(Level.INFO, "The sentinels undo a REPLICAOF: the data of {0} replaces the data here", master);
             reconnectToReplaceData();
             return;
         }
         var loss = mayReplace() ? null : check.dataLoss(welcome, history);
-        if (loss != null && node.allowsReplacement(leader, loss)) {
+        if (loss != null && node.allowsReplacement(master, loss)) {
             wantsEverything = true;
             reconnectToReplaceData();
             return;
         }
-        var objection = check.accept(welcome, history, leader, mayReplace());
+        var objection = check.accept(welcome, history, master, mayReplace());
         if (objection != null) {
             retryLater(objection);
-        } else if (!mayReplace() && check.commonOffset(history) <= 0 && node.savesUnrelatedData(leader)) {
-            reconnect(); // the leader may have stopped waiting
+        } else if (!mayReplace() && check.commonOffset(history) <= 0 && node.savesUnrelatedData(master)) {
+            reconnect(); // the master may have stopped waiting
         } else {
             synchronize(welcome, history);
         }
@@ -459,8 +460,8 @@ public final class Follower {
     }
 
     private void reconnectToReplaceData() {
-        leader = Leader.at(leader.host(), leader.port());
-        hasLeadersData = false;
+        master = Master.at(master.host(), master.port());
+        hasMasterData = false;
         reconnect();
     }
 
@@ -474,20 +475,20 @@ public final class Follower {
     }
 
     private void synchronize(Welcome welcome, EpochTable history) throws IOException, InterruptedException {
-        if (leader.id().isEmpty()) {
-            leader = leader.withId(welcome.getLeaderId());
+        if (master.id().isEmpty()) {
+            master = master.withId(welcome.getMasterId());
         }
         var nodes = new ArrayList<>(welcome.getUpstreamList());
-        nodes.add(welcome.getLeaderId());
+        nodes.add(welcome.getMasterId());
         upstream = new ReplicationChain(welcome.getEpoch(), List.copyOf(nodes));
-        leaderShardId = welcome.getShardId();
+        masterShardId = welcome.getShardId();
         if (welcome.getFull()) {
             rollBack(welcome);
             caughtUp = caughtUp && check.commonOffset(history) > 0;
             link = Link.SYNC;
             syncBytes = 0;
             resynchronization = node.resynchronize(welcome, history);
-            LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0}", leader);
+            LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0}", master);
         } else if (welcome.getCommonOffset() < journal.end()) {
             rollBack(welcome);
             retryMs = RETRY_MS_MIN;
@@ -496,13 +497,13 @@ public final class Follower {
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: {0} accepted a partial resynchronization from position {1}",
-                    new Object[] {leader, Long.toString(welcome.getStartOffset())});
+                    new Object[] {master, Long.toString(welcome.getStartOffset())});
             linked(history);
         }
     }
 
     private void rollBack(Welcome welcome) throws IOException, InterruptedException {
-        if (!new Rollback(node, journal, leader).run(welcome.getCommonOffset(), welcome.getFull(), wantsEverything)) {
+        if (!new Rollback(node, journal, master).run(welcome.getCommonOffset(), welcome.getFull(), wantsEverything)) {
             wantsEverything = !welcome.getFull();
             caughtUp = caughtUp && !node.lacksWrite();
         }
@@ -529,14 +530,14 @@ public final class Follower {
         }
     }
 
-    /// If an operator has named the leader, this node takes over the leader's history as soon as it has the leader's
-    /// data.
+    /// If an operator has named the master, this node takes over the master's history as soon as it has the
+    /// master's data.
     private void linked(EpochTable history) throws IOException {
         if (mayReplace()) {
-            identity.adopt(leaderShardId, history.epoch(), LeaderCheck.coordinatorOf(history));
+            identity.adopt(masterShardId, history.epoch(), MasterCheck.coordinatorOf(history));
         }
         link = Link.CONNECTED;
-        hasLeadersData = true;
+        hasMasterData = true;
         caughtUp = true;
         lastWarning = "";
         retryMs = RETRY_MS_MIN;
@@ -547,7 +548,7 @@ public final class Follower {
     }
 
     private void frames(Frames frames) {
-        leaderSentAtNs = frames.getSentAtNs();
+        masterSentAtNs = frames.getSentAtNs();
         lease.received(heardAtNs);
         if (frames.getLeaseMs() > 0) {
             lease.renew(heardAtNs, frames.getLeaseMs());
@@ -593,15 +594,15 @@ public final class Follower {
         }
     }
 
-    /// Tells the leader what this node has. Also called whenever more of the journal is on disk.
+    /// Tells the master what this node has. Also called whenever more of the journal is on disk.
     public void acknowledge() {
         if (link == Link.CONNECTED) {
-            transport.send(FollowerMessage.newBuilder()
+            transport.send(ReplicaMessage.newBuilder()
                     .setAck(Ack.newBuilder()
                             .setDiskFull(node.isDiskFull())
                             .setReceived(journal.end())
                             .setDurable(journal.file().durable())
-                            .setSentAtNs(leaderSentAtNs))
+                            .setSentAtNs(masterSentAtNs))
                     .build());
         }
     }

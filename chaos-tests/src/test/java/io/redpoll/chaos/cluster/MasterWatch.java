@@ -2,7 +2,7 @@ package io.redpoll.chaos.cluster;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.redpoll.chaos.history.Leaderships;
+import io.redpoll.chaos.history.MastersByEpoch;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.proto.rpc.Role;
@@ -12,16 +12,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Periodically asks every node for its role, and records which node leads which shard in which epoch.
-public final class LeadershipWatch implements AutoCloseable {
+/// Periodically asks every node for its role, and records which node is the master of which shard in which epoch.
+public final class MasterWatch implements AutoCloseable {
     private static final long PAUSE_MS = 25;
 
-    private final Leaderships seen = new Leaderships();
+    private final MastersByEpoch seen = new MastersByEpoch();
     private final List<Thread> threads = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private volatile boolean closed;
 
-    public LeadershipWatch(List<ClusterServer> nodes) {
+    public MasterWatch(List<ClusterServer> nodes) {
         var peers = PeerChannels.anonymous().as(PeerLogin.ofSecret(ClusterUnderTest.SECRET));
         for (var node : nodes) {
             var channel = peers.to(node.host(), node.port()).build();
@@ -30,7 +30,7 @@ public final class LeadershipWatch implements AutoCloseable {
         }
     }
 
-    public Leaderships seen() {
+    public MastersByEpoch seen() {
         return seen;
     }
 
@@ -40,7 +40,7 @@ public final class LeadershipWatch implements AutoCloseable {
                 var status = ShardGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(500, TimeUnit.MILLISECONDS)
                         .status(StatusRequest.getDefaultInstance());
-                if (status.getRole() == Role.LEADER) {
+                if (status.getRole() == Role.MASTER) {
                     seen.add(status.getShardId(), status.getPosition().getEpoch(), status.getNodeId());
                 }
             } catch (StatusRuntimeException down) {

@@ -5,10 +5,10 @@ import io.grpc.stub.StreamObserver;
 import io.redpoll.node.FakePeer;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.EpochStart;
-import io.redpoll.proto.rpc.FollowerMessage;
 import io.redpoll.proto.rpc.Frames;
 import io.redpoll.proto.rpc.Hello;
-import io.redpoll.proto.rpc.LeaderMessage;
+import io.redpoll.proto.rpc.MasterMessage;
+import io.redpoll.proto.rpc.ReplicaMessage;
 import io.redpoll.proto.rpc.ReplicationGrpc;
 import io.redpoll.proto.rpc.SnapshotChunk;
 import io.redpoll.proto.rpc.StandbyHeartbeat;
@@ -23,15 +23,15 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A fake leader, whose messages the test writes one by one.
-final class FakeLeader extends ReplicationGrpc.ReplicationImplBase implements AutoCloseable {
+/// A fake master, whose messages the test writes one by one.
+final class FakeMaster extends ReplicationGrpc.ReplicationImplBase implements AutoCloseable {
     private static final long START = 1000;
 
     final int port = Ports.take();
     private final FakePeer server;
     private final BlockingQueue<Stream> streams = new LinkedBlockingQueue<>();
 
-    FakeLeader() throws IOException {
+    FakeMaster() throws IOException {
         server = new FakePeer(port, this);
     }
 
@@ -41,21 +41,21 @@ final class FakeLeader extends ReplicationGrpc.ReplicationImplBase implements Au
         heartbeats.onError(PeerErrors.NOT_OFFERED.asRuntimeException());
     }
 
-    /// One connection of a follower, which has introduced itself.
-    record Stream(Hello hello, StreamObserver<LeaderMessage> down) {
-        /// Accepts the follower and announces a full resynchronization.
+    /// One connection of a replica, which has introduced itself.
+    record Stream(Hello hello, StreamObserver<MasterMessage> down) {
+        /// Accepts the replica and announces a full resynchronization.
         void welcome() {
             send(Welcome.newBuilder().setFull(true).setStartOffset(START));
         }
 
-        /// Accepts the follower and lets it continue from its position.
+        /// Accepts the replica and lets it continue from its position.
         void goOn() {
             send(Welcome.newBuilder().setStartOffset(hello.getOffset()).setCommonOffset(hello.getOffset()));
         }
 
         private void send(Welcome.Builder welcome) {
-            down.onNext(LeaderMessage.newBuilder()
-                    .setWelcome(welcome.setLeaderId("a".repeat(40))
+            down.onNext(MasterMessage.newBuilder()
+                    .setWelcome(welcome.setMasterId("a".repeat(40))
                             .setShardId("b".repeat(40))
                             .setEpoch(7)
                             .setKeys(1)
@@ -64,7 +64,7 @@ final class FakeLeader extends ReplicationGrpc.ReplicationImplBase implements Au
         }
 
         void snapshot(String commands, boolean more, boolean last) {
-            down.onNext(LeaderMessage.newBuilder()
+            down.onNext(MasterMessage.newBuilder()
                     .setSnapshot(SnapshotChunk.newBuilder()
                             .setCommands(ByteString.copyFromUtf8(commands))
                             .setMore(more)
@@ -73,7 +73,7 @@ final class FakeLeader extends ReplicationGrpc.ReplicationImplBase implements Au
         }
 
         void frames(long offset, ByteString bytes, boolean more) {
-            down.onNext(LeaderMessage.newBuilder()
+            down.onNext(MasterMessage.newBuilder()
                     .setFrames(Frames.newBuilder()
                             .setOffset(offset)
                             .setEpoch(7)
@@ -91,7 +91,7 @@ final class FakeLeader extends ReplicationGrpc.ReplicationImplBase implements Au
     Stream next() throws InterruptedException {
         var stream = streams.poll(20, TimeUnit.SECONDS);
         if (stream == null) {
-            throw new AssertionError("no follower connects");
+            throw new AssertionError("no replica connects");
         }
         return stream;
     }
@@ -114,10 +114,10 @@ final class FakeLeader extends ReplicationGrpc.ReplicationImplBase implements Au
     }
 
     @Override
-    public StreamObserver<FollowerMessage> stream(StreamObserver<LeaderMessage> down) {
+    public StreamObserver<ReplicaMessage> stream(StreamObserver<MasterMessage> down) {
         return new StreamObserver<>() {
             @Override
-            public void onNext(FollowerMessage message) {
+            public void onNext(ReplicaMessage message) {
                 if (message.hasHello()) {
                     streams.add(new Stream(message.getHello(), down));
                 }
@@ -125,12 +125,12 @@ final class FakeLeader extends ReplicationGrpc.ReplicationImplBase implements Au
 
             @Override
             public void onError(Throwable broken) {
-                // The follower has disconnected, which a test may intend.
+                // The replica has disconnected, which a test may intend.
             }
 
             @Override
             public void onCompleted() {
-                // The follower has disconnected, which a test may intend.
+                // The replica has disconnected, which a test may intend.
             }
         };
     }

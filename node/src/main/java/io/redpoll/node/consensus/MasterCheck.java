@@ -10,21 +10,21 @@ import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/// Decides whether a follower accepts a leader after its `Welcome`. This prevents a leader with less data from
+/// Decides whether a replica accepts a master after its `Welcome`. This prevents a master with less data from
 /// replacing the data here.
 ///
 /// If this node has data, it refuses:
 ///
-/// - a leader of another shard;
-/// - an empty leader;
-/// - a leader that has no history in common with the data, unless a sentinel appointed it in a newer epoch, or
+/// - a master of another shard;
+/// - an empty master;
+/// - a master that has no history in common with the data, unless a sentinel appointed it in a newer epoch, or
 ///   the data has no epoch;
 /// - a full resynchronization that would lose data.
 ///
-/// A leader whose epoch is older than the promised epoch is refused even if this node has no data. An operator who
-/// names a leader (REPLICAOF) overrides all of these rules, once. So does a replica without sentinels, after it has
-/// saved its data.
-public final class LeaderCheck {
+/// A master whose epoch is older than the promised epoch is refused even if this node has no data. An operator who
+/// names a master (REPLICAOF) overrides all of these rules, once. So does a replica without sentinels, after it
+/// has saved its data.
+public final class MasterCheck {
     /// The reason given when a node refuses to follow its own replica.
     public static final String CIRCLE =
             "it is a replica of this node, so neither of the two has a master. Send REPLICAOF NO ONE to the one that should be the master";
@@ -37,16 +37,16 @@ public final class LeaderCheck {
     private final boolean isInCluster;
 
     /// @param keys returns the number of keys on this node
-    public LeaderCheck(NodeIdentity identity, Journal journal, LongSupplier keys, boolean isInCluster) {
+    public MasterCheck(NodeIdentity identity, Journal journal, LongSupplier keys, boolean isInCluster) {
         this.identity = identity;
         this.journal = journal;
         this.keys = keys;
         this.isInCluster = isInCluster;
     }
 
-    /// Whether the names and numbers of a leader are safe to keep and to write to the files.
+    /// Whether the names and numbers of a master are safe to keep and to write to the files.
     static boolean isWellFormed(Welcome welcome) {
-        return Ids.isValid(welcome.getLeaderId())
+        return Ids.isValid(welcome.getMasterId())
                 && Ids.isValid(welcome.getShardId())
                 && welcome.getUpstreamCount() <= CHAIN_LENGTH_MAX
                 && welcome.getUpstreamList().stream().allMatch(Ids::isValid)
@@ -59,14 +59,14 @@ public final class LeaderCheck {
                                 && (!welcome.getFull() || start.getOffset() <= welcome.getStartOffset()));
     }
 
-    /// Accepts a leader and its epoch, or refuses it.
+    /// Accepts a master and its epoch, or refuses it.
     ///
-    /// @param history the epoch table of the leader's journal
+    /// @param history the epoch table of the master's journal
     /// @param mayReplace whether an operator overrides the rules
-    /// @return the reason for refusing the leader; null if it is accepted
-    public @Nullable String accept(Welcome welcome, EpochTable history, Leader leader, boolean mayReplace)
+    /// @return the reason for refusing the master; null if it is accepted
+    public @Nullable String accept(Welcome welcome, EpochTable history, Master master, boolean mayReplace)
             throws IOException {
-        if (welcome.getLeaderId().equals(identity.nodeId())) {
+        if (welcome.getMasterId().equals(identity.nodeId())) {
             return "it is this node";
         }
         if (welcome.getUpstreamList().contains(identity.nodeId())) {
@@ -80,7 +80,7 @@ public final class LeaderCheck {
         }
         var risk = riskToData(welcome, history);
         if (risk != null) {
-            return risk + ". The data here is kept. " + advice(leader);
+            return risk + ". The data here is kept. " + advice(master);
         }
         identity.join(welcome.getShardId());
         identity.promise(welcome.getEpoch(), coordinatorOf(history));
@@ -89,20 +89,21 @@ public final class LeaderCheck {
 
     /// The reason for a refusal that an operator could override; null if there is none.
     public @Nullable String dataLoss(Welcome welcome, EpochTable history) {
-        if (welcome.getLeaderId().equals(identity.nodeId())
+        if (welcome.getMasterId().equals(identity.nodeId())
                 || welcome.getUpstreamList().contains(identity.nodeId())) {
             return null;
         }
         return welcome.getEpoch() < identity.promisedEpoch() ? olderEpoch(welcome) : riskToData(welcome, history);
     }
 
-    /// Whether the leader is of a shard that this node has left because of REPLICAOF.
+    /// Whether the master is of a shard that this node has left because of REPLICAOF.
     boolean isOfFormerShard(Welcome welcome) {
         return !isInCluster && identity.mayReturnTo(welcome.getShardId());
     }
 
     private String olderEpoch(Welcome welcome) {
-        return "it leads in epoch " + welcome.getEpoch() + ", and epoch " + identity.promisedEpoch() + " is promised";
+        return "it is the master in epoch " + welcome.getEpoch() + ", and epoch " + identity.promisedEpoch()
+                + " is promised";
     }
 
     /// The coordinator of the last epoch; empty if there is no epoch.
@@ -111,21 +112,21 @@ public final class LeaderCheck {
         return last == null ? "" : last.coordinator();
     }
 
-    /// Tells the operator what to do about a refused leader. A cluster does not allow REPLICAOF.
-    private String advice(Leader leader) {
+    /// Tells the operator what to do about a refused master. A cluster does not allow REPLICAOF.
+    private String advice(Master master) {
         return isInCluster
                 ? "To follow this master anyway, stop this node, save the data if you need it, and start the node with an empty directory"
                 : "REPLICAOF %s %d here discards the data; REPLICAOF NO ONE here makes this node the master"
-                        .formatted(leader.host(), leader.port());
+                        .formatted(master.host(), master.port());
     }
 
-    /// The position up to which the journal here is the same as the leader's; 0 or less if there is none.
-    /// The leader itself reports no common history to a follower that asks for a full copy.
+    /// The position up to which the journal here is the same as the master's; 0 or less if there is none.
+    /// The master itself reports no common history to a replica that asks for a full copy.
     long commonOffset(EpochTable history) {
         return journal.epochs().commonOffset(journal.end(), history, Long.MAX_VALUE);
     }
 
-    /// Returns why following the leader could lose data of this node; null if it cannot.
+    /// Returns why following the master could lose data of this node; null if it cannot.
     private @Nullable String riskToData(Welcome welcome, EpochTable history) {
         long keysHere = keys.getAsLong();
         if (!identity.shardId().isEmpty() && !identity.shardId().equals(welcome.getShardId()) && keysHere > 0) {
@@ -135,8 +136,8 @@ public final class LeaderCheck {
             return null;
         }
         long epoch = journal.epochs().epoch();
-        // A leader that restarted from an old file began its epoch without an election, so a newer epoch alone does not
-        // prove that it was elected.
+        // A master that restarted from an old file began its epoch without an election, so a newer epoch alone
+        // does not prove that it was elected.
         boolean isElectedSince =
                 welcome.getEpoch() > epoch && !coordinatorOf(history).endsWith(EpochTables.FROM_SNAPSHOT);
         long common = commonOffset(history);
@@ -147,7 +148,7 @@ public final class LeaderCheck {
         if (!welcome.getFull()) {
             return null;
         }
-        // Data without an epoch is never elected while the leader runs, so a refusal would last for good.
+        // Data without an epoch is never elected while the master runs, so a refusal would last for good.
         if (common <= 0 && (welcome.getKeys() == 0 || (epoch > 0 && !isElectedSince))) {
             // Without a common history, offsets cannot be compared.
             return "it has no common history with the %d keys here, perhaps because it lost its data"

@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /// A test client that receives the replication stream like a replica of Redis, and counts the bytes of commands.
-final class RespFollower implements AutoCloseable {
+final class FakePsyncReplica implements AutoCloseable {
     private static final int TIMEOUT_MS = 20_000;
     private static final int EMPTY_MAX = 60;
 
@@ -50,7 +50,7 @@ final class RespFollower implements AutoCloseable {
         }
     }
 
-    RespFollower(int port) throws IOException {
+    FakePsyncReplica(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
         socket.setSoTimeout(TIMEOUT_MS);
         in = new Counting(new BufferedInputStream(socket.getInputStream()));
@@ -58,7 +58,7 @@ final class RespFollower implements AutoCloseable {
     }
 
     /// Sends SYNC and receives the file.
-    RespFollower sync() throws IOException {
+    FakePsyncReplica sync() throws IOException {
         send("SYNC");
         readFile(line());
         return this;
