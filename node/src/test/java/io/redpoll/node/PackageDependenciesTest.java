@@ -32,7 +32,7 @@ class PackageDependenciesTest {
             List.of("rdb"),
             List.of("command"),
             List.of("family", "rebuild", "security", "pubsub", "cluster"),
-            List.of("dispatch", "bus", "consensus"),
+            List.of("dispatch", "bus", "shard"),
             List.of("persistence", "scripting", "migration"),
             List.of("introspection", "replication", "server"));
 
@@ -165,7 +165,7 @@ class PackageDependenciesTest {
     void replicationDoesNotReadTheSystemClock() {
         noClasses()
                 .that()
-                .resideInAnyPackage(ROOT + ".replication", ROOT + ".consensus")
+                .resideInAnyPackage(ROOT + ".replication", ROOT + ".shard")
                 .should()
                 .accessTargetWhere(target(nameMatching("nanoTime|currentTimeMillis|parkNanos|parkUntil")))
                 .check(CLASSES);

@@ -3,9 +3,9 @@ package io.redpoll.chaos.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.redpoll.node.consensus.EpochTables;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
+import io.redpoll.node.shard.EpochTables;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.AgreeReply;

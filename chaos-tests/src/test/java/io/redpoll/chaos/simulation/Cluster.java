@@ -2,7 +2,7 @@ package io.redpoll.chaos.simulation;
 
 import io.redpoll.chaos.history.MastersByEpoch;
 import io.redpoll.node.config.StrictConfig;
-import io.redpoll.node.consensus.Master;
+import io.redpoll.node.shard.Master;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;

@@ -1,8 +1,8 @@
 package io.redpoll.chaos.simulation;
 
-import io.redpoll.node.consensus.Feed;
-import io.redpoll.node.consensus.FeedReceiver;
-import io.redpoll.node.consensus.Master;
+import io.redpoll.node.shard.Feed;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.MasterMessage;
 import io.redpoll.proto.rpc.Refusal;

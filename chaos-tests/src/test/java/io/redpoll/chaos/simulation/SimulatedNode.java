@@ -4,19 +4,6 @@ import com.google.protobuf.ByteString;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.config.JournalConfig;
-import io.redpoll.node.consensus.EpochTables;
-import io.redpoll.node.consensus.Feed;
-import io.redpoll.node.consensus.FeedReceiver;
-import io.redpoll.node.consensus.JournalGate;
-import io.redpoll.node.consensus.Lease;
-import io.redpoll.node.consensus.Master;
-import io.redpoll.node.consensus.NodeIdentity;
-import io.redpoll.node.consensus.Quorum;
-import io.redpoll.node.consensus.ReplicationChain;
-import io.redpoll.node.consensus.ShardAssignment;
-import io.redpoll.node.consensus.ShardRole;
-import io.redpoll.node.consensus.StrictAgreement;
-import io.redpoll.node.consensus.StrictGate;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.AofLoader;
 import io.redpoll.node.journal.AofRollback;
@@ -27,6 +14,19 @@ import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.journal.JournalException;
 import io.redpoll.node.journal.Rewrite;
+import io.redpoll.node.shard.EpochTables;
+import io.redpoll.node.shard.Feed;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.JournalGate;
+import io.redpoll.node.shard.Lease;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.NodeIdentity;
+import io.redpoll.node.shard.Quorum;
+import io.redpoll.node.shard.ReplicationChain;
+import io.redpoll.node.shard.ShardAssignment;
+import io.redpoll.node.shard.ShardRole;
+import io.redpoll.node.shard.StrictAgreement;
+import io.redpoll.node.shard.StrictGate;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.rpc.AgreeReply;
@@ -57,7 +57,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The process of a node: the consensus code that runs in production, a simple dataset instead of the keyspace,
+/// The process of a node: the classes of `node.shard`, a simple dataset instead of the keyspace,
 /// and steps instead of threads.
 final class SimulatedNode implements ShardRole.Node, Feed.Node, FeedReceiver.Node {
     private static final Path DIRECTORY = Path.of("/data");

@@ -1,4 +1,4 @@
-/// Simulates whole shards in one thread: the consensus code that runs in production, with simulated time, network
+/// Simulates whole shards in one thread: the shard code that runs in production, with simulated time, network
 /// and disks.
 @NullMarked
 package io.redpoll.chaos.simulation;

@@ -7,7 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.cluster.NodeAnnouncement;
 import io.redpoll.node.config.HostAndPort;
-import io.redpoll.node.consensus.Master;
+import io.redpoll.node.shard.Master;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.FollowRequest;

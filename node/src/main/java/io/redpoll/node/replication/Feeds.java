@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.consensus.Quorum;
-import io.redpoll.node.consensus.ReplicationChain;
+import io.redpoll.node.shard.Quorum;
+import io.redpoll.node.shard.ReplicationChain;
 import io.redpoll.platform.process.HeapBudget;
 import java.util.Collection;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.redpoll.node.replication;
 
 import com.google.protobuf.ByteString;
-import io.redpoll.node.consensus.FeedReceiver;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.persistence.ReceivedCommands;
+import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.ReplicaFullException;
 import io.redpoll.platform.process.MemoryCeiling;

@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.consensus.Master;
 import io.redpoll.node.journal.Disk;
+import io.redpoll.node.shard.Master;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

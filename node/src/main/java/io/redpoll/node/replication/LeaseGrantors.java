@@ -1,6 +1,6 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.consensus.WriteLease;
+import io.redpoll.node.shard.WriteLease;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongConsumer;

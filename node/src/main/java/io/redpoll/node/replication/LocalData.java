@@ -1,7 +1,6 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.consensus.EpochTables;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.Expirer;
@@ -10,6 +9,7 @@ import io.redpoll.node.persistence.Recovery;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.persistence.SnapshotStarter;
+import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.Position;

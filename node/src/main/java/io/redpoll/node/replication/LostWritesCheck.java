@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.consensus.EpochTables;
-import io.redpoll.node.consensus.NodeIdentity;
+import io.redpoll.node.shard.EpochTables;
+import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.Position;

@@ -3,7 +3,7 @@ package io.redpoll.node.replication;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.consensus.Master;
+import io.redpoll.node.shard.Master;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.platform.net.HostLookups;

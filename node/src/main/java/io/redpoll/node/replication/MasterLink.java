@@ -1,9 +1,9 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.consensus.FeedReceiver;
-import io.redpoll.node.consensus.Master;
-import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.ReplicationChain;
 import org.jspecify.annotations.Nullable;
 
 /// The link of a replica to its master, over gRPC ([GrpcLink]) or with Redis's protocol ([PsyncLink]).

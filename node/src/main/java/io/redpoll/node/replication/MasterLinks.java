@@ -2,10 +2,10 @@ package io.redpoll.node.replication;
 
 import io.netty.channel.EventLoopGroup;
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.consensus.FeedReceiver;
-import io.redpoll.node.consensus.Lease;
-import io.redpoll.node.consensus.Master;
-import io.redpoll.node.consensus.NodeIdentity;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Lease;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.platform.net.EventLoops;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.Publication;

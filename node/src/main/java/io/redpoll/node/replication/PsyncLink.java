@@ -2,12 +2,12 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.consensus.FeedReceiver;
-import io.redpoll.node.consensus.Master;
-import io.redpoll.node.consensus.ReplicationChain;
 import io.redpoll.node.dispatch.MasterStreamApplier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.ReplicationChain;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.LoadLimit;
 import io.redpoll.node.store.ReplicaFullException;

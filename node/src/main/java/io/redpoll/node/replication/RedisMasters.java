@@ -1,11 +1,11 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.consensus.Master;
-import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.dispatch.MasterStreamApplier;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.EpochTable;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.tls.TlsContext;
 import java.io.IOException;
 import java.util.HexFormat;

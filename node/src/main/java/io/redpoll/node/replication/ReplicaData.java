@@ -1,11 +1,11 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.consensus.FeedReceiver;
-import io.redpoll.node.consensus.Master;
 import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
 import io.redpoll.node.store.LoadLimit;
 import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.proto.rpc.Frames;

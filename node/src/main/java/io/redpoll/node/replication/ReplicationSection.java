@@ -2,9 +2,9 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.JournalConfig;
-import io.redpoll.node.consensus.FeedReceiver;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
+import io.redpoll.node.shard.FeedReceiver;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 

@@ -2,12 +2,12 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandException;
-import io.redpoll.node.consensus.FeedReceiver;
-import io.redpoll.node.consensus.Master;
-import io.redpoll.node.consensus.ShardAssignment;
-import io.redpoll.node.consensus.ShardRole;
-import io.redpoll.node.consensus.StrictGate;
-import io.redpoll.node.consensus.WriteLease;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.Master;
+import io.redpoll.node.shard.ShardAssignment;
+import io.redpoll.node.shard.ShardRole;
+import io.redpoll.node.shard.StrictGate;
+import io.redpoll.node.shard.WriteLease;
 import java.io.IOException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -4,8 +4,8 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.StrictConfig.Durability;
-import io.redpoll.node.consensus.FeedReceiver;
-import io.redpoll.node.consensus.StrictAgreement;
+import io.redpoll.node.shard.FeedReceiver;
+import io.redpoll.node.shard.StrictAgreement;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 

@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.consensus.Feed;
 import io.redpoll.node.persistence.RespSnapshotEncoder;
+import io.redpoll.node.shard.Feed;
 import io.redpoll.node.store.Snapshot;
 import java.io.UncheckedIOException;
 import java.util.concurrent.TimeUnit;

@@ -1,9 +1,9 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.config.StrictConfig;
-import io.redpoll.node.consensus.EpochTables;
-import io.redpoll.node.consensus.NodeIdentity;
 import io.redpoll.node.journal.AofLoadResult;
+import io.redpoll.node.shard.EpochTables;
+import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.proto.rpc.Position;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

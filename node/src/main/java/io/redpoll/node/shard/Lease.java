@@ -1,4 +1,4 @@
-package io.redpoll.node.consensus;
+package io.redpoll.node.shard;
 
 import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;

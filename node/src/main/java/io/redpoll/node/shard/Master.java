@@ -1,4 +1,4 @@
-package io.redpoll.node.consensus;
+package io.redpoll.node.shard;
 
 /// The master that a node follows.
 ///

@@ -1,4 +1,4 @@
-package io.redpoll.node.consensus;
+package io.redpoll.node.shard;
 
 import io.redpoll.node.command.ReplyGate;
 import io.redpoll.node.command.Session;

@@ -1,4 +1,4 @@
-package io.redpoll.node.consensus;
+package io.redpoll.node.shard;
 
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.StrictConfig.Durability;

@@ -1,4 +1,4 @@
-package io.redpoll.node.consensus;
+package io.redpoll.node.shard;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package io.redpoll.node.consensus;
+package io.redpoll.node.shard;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.redpoll.node.cluster.ServingState;
