@@ -34,7 +34,7 @@ class CheckCommandTest {
         assertEquals(
                 1,
                 cluster.run(
-                        "", "check", "--sentinels", cluster.sentinel.address().toString()),
+                        "", "check", "--sentinels", cluster.sentinel.address().display()),
                 () -> cluster.screen);
         assertTrue(cluster.screen.contains("[ERR] only 1 of 3 sentinels in the nodes has joined"), cluster.screen);
 
@@ -42,7 +42,7 @@ class CheckCommandTest {
         assertEquals(
                 0,
                 cluster.run(
-                        "", "check", "--sentinels", cluster.sentinel.address().toString()),
+                        "", "check", "--sentinels", cluster.sentinel.address().display()),
                 () -> cluster.screen);
     }
 
@@ -192,7 +192,8 @@ class CheckCommandTest {
         cluster.sentinel.refusal = "NOPERM Not for this user";
         assertEquals(0, cluster.run("", "check", cluster.at(0)), () -> cluster.screen);
         assertTrue(
-                cluster.screen.contains("[WARN] sentinel " + cluster.sentinel.address() + " refuses: NOPERM"),
+                cluster.screen.contains(
+                        "[WARN] sentinel " + cluster.sentinel.address().display() + " refuses: NOPERM"),
                 cluster.screen);
         assertTrue(cluster.screen.contains("--cluster-secret-file"), cluster.screen);
         assertFalse(cluster.screen.contains("the sentinels agree"), cluster.screen);

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.cli.cluster.ClusterOptions;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.HandOverReply;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,8 +35,8 @@ class ClusterCliTest {
 
     @Test
     void usualNodeComesFromTheEnvironment() {
-        assertEquals(new NodeAddress("127.0.0.1", 7000), ClusterOptions.usualNode(null));
-        assertEquals(new NodeAddress("redis", 6379), ClusterOptions.usualNode("redis:6379"));
+        assertEquals(new HostAndPort("127.0.0.1", 7000), ClusterOptions.usualNode(null));
+        assertEquals(new HostAndPort("redis", 6379), ClusterOptions.usualNode("redis:6379"));
         assertThrows(OperatorException.class, () -> ClusterOptions.usualNode("tcp://10.0.0.7"));
     }
 
@@ -52,7 +52,7 @@ class ClusterCliTest {
     @Test
     void infoAlsoAsksASentinel() {
         cluster.create();
-        assertEquals(0, cluster.run("", "info", cluster.sentinel.address().toString()));
+        assertEquals(0, cluster.run("", "info", cluster.sentinel.address().display()));
         assertTrue(cluster.screen.contains("shard-1"), cluster.screen);
     }
 
@@ -61,7 +61,13 @@ class ClusterCliTest {
         cluster.create();
         try (var behind = new FakeSentinel()) {
             assertEquals(
-                    0, cluster.run("", "info", "--sentinels", behind.address() + "," + cluster.sentinel.address()));
+                    0,
+                    cluster.run(
+                            "",
+                            "info",
+                            "--sentinels",
+                            behind.address().display() + ","
+                                    + cluster.sentinel.address().display()));
         }
         assertTrue(cluster.screen.contains("shard-1"), cluster.screen);
     }
@@ -176,7 +182,7 @@ class ClusterCliTest {
                         "failover",
                         "ccc",
                         "--sentinels",
-                        cluster.sentinel.address().toString()));
+                        cluster.sentinel.address().display()));
         assertTrue(cluster.screen.contains("[OK] " + cluster.at(2) + " is the master now"), cluster.screen);
     }
 
@@ -265,7 +271,7 @@ class ClusterCliTest {
     @Test
     void aSentinelIsRecognizedWithoutACommand() {
         cluster.create();
-        assertEquals(0, cluster.run("", "info", cluster.sentinel.address().toString()), () -> cluster.screen);
+        assertEquals(0, cluster.run("", "info", cluster.sentinel.address().display()), () -> cluster.screen);
         assertEquals(Set.of(), cluster.sentinel.commands);
     }
 

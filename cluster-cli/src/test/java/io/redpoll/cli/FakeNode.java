@@ -4,7 +4,7 @@ import io.grpc.Grpc;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.stub.StreamObserver;
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
@@ -48,8 +48,8 @@ public final class FakeNode extends ShardGrpc.ShardImplBase implements AutoClose
                 .build();
     }
 
-    public NodeAddress address() {
-        return new NodeAddress("127.0.0.1", resp.port());
+    public HostAndPort address() {
+        return new HostAndPort("127.0.0.1", resp.port());
     }
 
     public String id() {

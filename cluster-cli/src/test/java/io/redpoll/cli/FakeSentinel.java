@@ -5,7 +5,7 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.AdviceReply;
 import io.redpoll.proto.rpc.AdviceRequest;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -52,8 +52,8 @@ public final class FakeSentinel extends ControlGrpc.ControlImplBase implements A
         });
     }
 
-    public NodeAddress address() {
-        return new NodeAddress("127.0.0.1", resp.port());
+    public HostAndPort address() {
+        return new HostAndPort("127.0.0.1", resp.port());
     }
 
     @Override

@@ -4,8 +4,8 @@ import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.terminal.Terminal;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -98,7 +98,7 @@ class RebalanceInterruptionTest {
     void makeCluster() {
         sentinel.map = map("0-8191 8192-16383 -");
         for (var master : List.of(first, second, third)) {
-            master.node.sentinels = sentinel.address().toString();
+            master.node.sentinels = sentinel.address().display();
         }
     }
 
@@ -141,13 +141,13 @@ class RebalanceInterruptionTest {
         int code = ClusterCli.run(
                 new Terminal(writer, writer, new StringReader(""), false),
                 "rebalance",
-                address().toString(),
+                address().display(),
                 "--yes");
         screen = out.toString();
         return code;
     }
 
-    private NodeAddress address() {
+    private HostAndPort address() {
         return first.node.address();
     }
 
@@ -202,7 +202,7 @@ class RebalanceInterruptionTest {
                         System.getProperty("java.class.path"),
                         ClusterCli.class.getName(),
                         "rebalance",
-                        address().toString(),
+                        address().display(),
                         "--yes")
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)

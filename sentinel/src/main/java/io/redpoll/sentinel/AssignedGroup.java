@@ -3,6 +3,7 @@ package io.redpoll.sentinel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.platform.file.DurableFile;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.AttachmentGrpc;
 import io.redpoll.proto.rpc.EnterReply;
@@ -11,7 +12,6 @@ import io.redpoll.proto.rpc.ReleaseReply;
 import io.redpoll.proto.rpc.ReleaseRequest;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.Events;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.raft.RaftDirectory;
 import io.redpoll.sentinel.state.StateLimits;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param others the members of the group, and sentinels that join it at the same time; empty while this sentinel waits
 ///     for `attach`
-record AssignedGroup(Member self, List<Member> others) {
+record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
     private static final String FILE = "sentinel.assigned";
 
     AssignedGroup {
@@ -48,7 +48,7 @@ record AssignedGroup(Member self, List<Member> others) {
         if (!Files.exists(file)) {
             return null;
         }
-        var members = Files.readAllLines(file).stream().map(Member::parse).toList();
+        var members = Files.readAllLines(file).stream().map(HostAndPort::parse).toList();
         return new AssignedGroup(members.getFirst(), members.subList(1, members.size()));
     }
 
@@ -59,9 +59,9 @@ record AssignedGroup(Member self, List<Member> others) {
         if (host == null) {
             return this;
         }
-        var moved = new Member(host, config.announcePort() > 0 ? config.announcePort() : config.mainPort());
+        var moved = new HostAndPort(host, config.announcePort() > 0 ? config.announcePort() : config.mainPort());
         // A sentinel that waits for `attach` gets no peers, because it would stop waiting.
-        var added = others.isEmpty() ? List.<Member>of() : config.peers();
+        var added = others.isEmpty() ? List.<HostAndPort>of() : config.peers();
         return new AssignedGroup(
                 moved,
                 Stream.concat(others.stream(), added.stream())
@@ -76,14 +76,14 @@ record AssignedGroup(Member self, List<Member> others) {
     }
 
     /// The members of the group, this sentinel first.
-    List<Member> members() {
+    List<HostAndPort> members() {
         var all = new ArrayList<>(List.of(self));
         all.addAll(others);
         return all;
     }
 
     /// Makes a stopped sentinel wait for a new group at its next start.
-    static void release(Path directory, Member self) throws IOException {
+    static void release(Path directory, HostAndPort self) throws IOException {
         new AssignedGroup(self, List.of()).write(directory);
     }
 
@@ -120,16 +120,16 @@ record AssignedGroup(Member self, List<Member> others) {
     /// Stores the assigned group.
     @FunctionalInterface
     private interface Assignment {
-        void to(List<Member> others) throws IOException;
+        void to(List<HostAndPort> others) throws IOException;
     }
 
     private static final class Waiting extends AttachmentGrpc.AttachmentImplBase {
-        private final Member self;
+        private final HostAndPort self;
         private final Assignment assignment;
         private final ReentrantLock saving = new ReentrantLock();
-        private List<Member> saved = List.of();
+        private List<HostAndPort> saved = List.of();
 
-        Waiting(Member self, Assignment assignment) {
+        Waiting(HostAndPort self, Assignment assignment) {
             this.self = self;
             this.assignment = assignment;
         }
@@ -150,7 +150,7 @@ record AssignedGroup(Member self, List<Member> others) {
                     .toList();
             if (others.isEmpty()
                     || others.size() > StateLimits.SENTINELS_MAX
-                    || !others.stream().allMatch(Member::isValid)) {
+                    || !others.stream().allMatch(Peer::isValidAddress)) {
                 replies.onError(Status.INVALID_ARGUMENT
                         .withDescription("the request has no address, too many, or an invalid one")
                         .asRuntimeException());
@@ -173,7 +173,7 @@ record AssignedGroup(Member self, List<Member> others) {
         }
 
         /// Only the first request is saved, because the sentinel then goes on to use its directory.
-        private boolean tryAssign(List<Member> others) throws IOException {
+        private boolean tryAssign(List<HostAndPort> others) throws IOException {
             saving.lock();
             try {
                 if (saved.isEmpty()) {

@@ -3,6 +3,7 @@ package io.redpoll.sentinel;
 import io.grpc.Channel;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.peer.PeerServices;
 import io.redpoll.proto.rpc.AdviceReply;
@@ -22,7 +23,6 @@ import io.redpoll.sentinel.failover.FailoverCounts;
 import io.redpoll.sentinel.failover.ShardSupervisors;
 import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.rebalance.AutoRebalance;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
@@ -90,7 +90,7 @@ public final class ControlPlane implements AutoCloseable {
     public ControlPlane(
             String id,
             Path directory,
-            Member self,
+            HostAndPort self,
             PeerServer server,
             Logins logins,
             TlsContext tls,
@@ -138,7 +138,7 @@ public final class ControlPlane implements AutoCloseable {
                 .build();
     }
 
-    private Channel channelTo(Member other) {
+    private Channel channelTo(HostAndPort other) {
         return channels.sentinel(other.host(), other.port());
     }
 
@@ -297,7 +297,7 @@ public final class ControlPlane implements AutoCloseable {
                 .setSentinelId(id)
                 .addAllDown(health.down())
                 .setTerm(group.term())
-                .setLeader(group.leader().map(Member::toString).orElse(""))
+                .setLeader(group.leader().map(HostAndPort::toString).orElse(""))
                 .build();
     }
 

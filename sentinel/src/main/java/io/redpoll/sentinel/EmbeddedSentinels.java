@@ -1,14 +1,12 @@
 package io.redpoll.sentinel;
 
 import io.redpoll.node.cluster.EmbeddedSentinel;
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.sentinel.channel.Logins;
 import io.redpoll.sentinel.event.EventLogger;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -30,9 +28,9 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
 
     @Override
     public EmbeddedSentinel start(EmbeddedSentinel.Site site) throws IOException, InterruptedException {
-        var self = new Member(site.address().host(), site.address().port());
+        var self = site.address();
         var members = new ArrayList<>(List.of(self));
-        members.addAll(members(site.others().get()));
+        members.addAll(site.others().get());
         var plane = new ControlPlane(
                 site.id(),
                 site.directory(),
@@ -43,8 +41,8 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
                 new InitialGroup(
                         InitialGroup.Origin.NODE,
                         () -> members,
-                        members(site.leaving()),
-                        () -> members(site.others().get()),
+                        List.copyOf(site.leaving()),
+                        () -> List.copyOf(site.others().get()),
                         List.of(),
                         InitialGroup.AddressSearch.NONE),
                 ControlGroup.Timing.DEFAULT,
@@ -69,12 +67,6 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
         public void close() throws IOException {
             plane.close();
         }
-    }
-
-    private static List<Member> members(List<HostAndPort> addresses) {
-        return addresses.stream()
-                .map(address -> new Member(address.host(), address.port()))
-                .toList();
     }
 
     /// A sentinel inside a node logs in everywhere as its node does.

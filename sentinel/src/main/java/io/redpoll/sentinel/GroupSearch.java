@@ -1,6 +1,7 @@
 package io.redpoll.sentinel;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.GroupReply;
 import io.redpoll.proto.rpc.GroupRequest;
@@ -8,7 +9,6 @@ import io.redpoll.proto.rpc.LocationRequest;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.discovery.GroupView;
 import io.redpoll.sentinel.event.Events;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.ControlState;
 import java.io.IOException;
@@ -30,7 +30,7 @@ import java.util.function.Function;
 /// that contradict its earlier votes.
 ///
 /// @param leaving members that this sentinel replaces
-record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channels) {
+record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChannels channels) {
     /// Long, because a process that is just starting on a busy machine needs time for its first answer.
     private static final int ANSWER_MS_MAX = 2_000;
 
@@ -54,7 +54,7 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
         var unheard = new LinkedHashSet<>(others);
         long beganNs = System.nanoTime();
         while (true) {
-            var slow = ConcurrentHashMap.<Member>newKeySet();
+            var slow = ConcurrentHashMap.<HostAndPort>newKeySet();
             var answers = ask(other -> peers(reply(other, ANSWER_MS_MAX, () -> slow.add(other))));
             answers.forEach((member, peers) -> {
                 if (peers.isEmpty()) {
@@ -92,7 +92,7 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
         return group;
     }
 
-    static List<Peer> group(Map<Member, List<Peer>> answers) {
+    static List<Peer> group(Map<HostAndPort, List<Peer>> answers) {
         return answers.values().stream()
                 .filter(peers -> !peers.isEmpty())
                 .findFirst()
@@ -100,7 +100,7 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
     }
 
     /// The answers of all sentinels that reply. They are asked in parallel.
-    Map<Member, List<Peer>> ask() {
+    Map<HostAndPort, List<Peer>> ask() {
         return ask(other -> peers(reply(other)));
     }
 
@@ -122,18 +122,18 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
                 .values();
     }
 
-    private <T> Map<Member, T> ask(Function<Member, Optional<T>> question) {
-        var asked = new HashMap<Member, CompletableFuture<Optional<T>>>();
+    private <T> Map<HostAndPort, T> ask(Function<HostAndPort, Optional<T>> question) {
+        var asked = new HashMap<HostAndPort, CompletableFuture<Optional<T>>>();
         for (var other : others) {
             asked.put(other, CompletableFuture.supplyAsync(() -> question.apply(other), Thread::startVirtualThread));
         }
-        var answers = new HashMap<Member, T>();
+        var answers = new HashMap<HostAndPort, T>();
         asked.forEach((member, answer) -> answer.join().ifPresent(reply -> answers.put(member, reply)));
         return answers;
     }
 
     /// Whether a member of the group may be replaced: it is leaving, or it is not configured and does not answer.
-    boolean isGone(Member member) {
+    boolean isGone(HostAndPort member) {
         return leaving.contains(member)
                 || (!others.contains(member) && reply(member, GONE_MS, () -> {}).isEmpty());
     }
@@ -153,11 +153,11 @@ record GroupSearch(List<Member> others, List<Member> leaving, RpcChannels channe
         return reply.map(answer -> answer.getPeersList().stream().map(Peer::of).toList());
     }
 
-    private Optional<GroupReply> reply(Member other) {
+    private Optional<GroupReply> reply(HostAndPort other) {
         return reply(other, ANSWER_MS_MAX, () -> {});
     }
 
-    private Optional<GroupReply> reply(Member other, int timeoutMs, Runnable onTimeout) {
+    private Optional<GroupReply> reply(HostAndPort other, int timeoutMs, Runnable onTimeout) {
         try {
             var reply = channels.peer(other.host(), other.port(), timeoutMs).group(GroupRequest.getDefaultInstance());
             return Optional.of(GroupView.ofReply(reply, ControlState.empty()).reply());

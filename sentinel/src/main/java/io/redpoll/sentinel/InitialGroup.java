@@ -1,7 +1,7 @@
 package io.redpoll.sentinel;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.sentinel.config.SentinelConfig;
-import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 public record InitialGroup(
         Origin origin,
         Members members,
-        List<Member> leaving,
-        Supplier<List<Member>> present,
-        List<Member> known,
+        List<HostAndPort> leaving,
+        Supplier<List<HostAndPort>> present,
+        List<HostAndPort> known,
         AddressSearch ownAddress) {
     /// Whether no list names the members, so that the sentinels must find each other.
     boolean isDiscovered() {
@@ -46,7 +46,7 @@ public record InitialGroup(
     @FunctionalInterface
     public interface Members {
         /// Waits if an operator has not assigned them yet.
-        List<Member> await() throws IOException, InterruptedException;
+        List<HostAndPort> await() throws IOException, InterruptedException;
     }
 
     /// Finds the address at which others reach this sentinel.
@@ -58,7 +58,7 @@ public record InitialGroup(
         ///
         /// @param members the hosts of the other members
         /// @param nodes the hosts of the monitored nodes, the best hints first
-        Optional<Member> find(Member present, List<String> members, List<String> nodes);
+        Optional<HostAndPort> find(HostAndPort present, List<String> members, List<String> nodes);
     }
 
     public InitialGroup {
@@ -67,7 +67,7 @@ public record InitialGroup(
     }
 
     /// The group of a sentinel process that no operator has assigned to one.
-    static InitialGroup of(SentinelConfig config, Member self) {
+    static InitialGroup of(SentinelConfig config, HostAndPort self) {
         if (config.peers().isEmpty()) {
             return new InitialGroup(
                     Origin.DISCOVERY,
@@ -80,12 +80,12 @@ public record InitialGroup(
         // Sorted, so that every sentinel has the same list.
         var named = Stream.concat(config.peers().stream(), Stream.of(self))
                 .distinct()
-                .sorted(Comparator.comparing(Member::toString))
+                .sorted(Comparator.comparing(HostAndPort::toString))
                 .toList();
         return named(Origin.CONFIGURATION, () -> named, config.knownSentinels());
     }
 
-    static InitialGroup named(Origin origin, Members members, List<Member> known) {
+    static InitialGroup named(Origin origin, Members members, List<HostAndPort> known) {
         return new InitialGroup(origin, members, List.of(), List::of, known, AddressSearch.NONE);
     }
 }

@@ -1,13 +1,13 @@
 package io.redpoll.sentinel;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Learn;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
-import io.redpoll.sentinel.config.MasterDirectives.Address;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
@@ -25,7 +25,7 @@ import java.util.Map;
 /// those nodes answer, and all have lost the same master.
 ///
 /// @param configured the addresses by the name of the master
-record KnownReplicas(Map<String, List<Address>> configured, ControlPlane plane, Events events) implements Runnable {
+record KnownReplicas(Map<String, List<HostAndPort>> configured, ControlPlane plane, Events events) implements Runnable {
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final int ANSWER_MS_MAX = 1_000;
 
@@ -51,7 +51,7 @@ record KnownReplicas(Map<String, List<Address>> configured, ControlPlane plane, 
         }
     }
 
-    private void tryToLearn(Shard shard, List<Address> addresses) {
+    private void tryToLearn(Shard shard, List<HostAndPort> addresses) {
         var replicas = new ArrayList<NodeEntry>();
         var answers = new ArrayList<StatusReply>();
         try {

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
@@ -9,7 +10,6 @@ import io.redpoll.sentinel.discovery.GroupDiscovery;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
 import io.redpoll.sentinel.raft.DamagedLogException;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.raft.StateListener;
 import io.redpoll.sentinel.state.ControlState;
@@ -196,7 +196,7 @@ final class Membership implements StateListener, AutoCloseable {
                 .map(NodeEntry::getHost)
                 .distinct()
                 .toList();
-        var members = otherMembers().stream().map(Member::host).distinct().toList();
+        var members = otherMembers().stream().map(HostAndPort::host).distinct().toList();
         var hosts = List.of(members, nodes);
         if (hosts.equals(checkedHosts) && System.nanoTime() - checkedAtNs < ADDRESS_CHECK_NS) {
             return;
@@ -213,7 +213,7 @@ final class Membership implements StateListener, AutoCloseable {
                 });
     }
 
-    private List<Member> otherMembers() {
+    private List<HostAndPort> otherMembers() {
         return group.members().stream()
                 .filter(member -> !member.equals(group.self()))
                 .toList();
@@ -332,7 +332,7 @@ final class Membership implements StateListener, AutoCloseable {
     /// entry stays.
     private void removeReplaced() throws IOException {
         for (var former : group.state().sentinels()) {
-            var member = new Member(former.getHost(), former.getPort());
+            var member = new HostAndPort(former.getHost(), former.getPort());
             if (!group.members().contains(member) && search.isGone(member)) {
                 group.propose(ControlEntry.newBuilder().setPart(former.getId()));
             }
@@ -366,7 +366,7 @@ final class Membership implements StateListener, AutoCloseable {
         }
     }
 
-    private List<Member> presentAddresses() {
+    private List<HostAndPort> presentAddresses() {
         return switch (initial.origin()) {
             case DISCOVERY -> otherMembers();
             case CONFIGURATION, OPERATOR -> search.others();

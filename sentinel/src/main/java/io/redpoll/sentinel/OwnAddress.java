@@ -2,8 +2,8 @@ package io.redpoll.sentinel;
 
 import io.redpoll.platform.net.BindAddresses;
 import io.redpoll.platform.net.HostLookups;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.sentinel.config.SentinelConfig;
-import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.Inet6Address;
@@ -25,32 +25,32 @@ final class OwnAddress {
     private OwnAddress() {}
 
     /// The announced address; otherwise the configured peer that is on this machine; otherwise a guess.
-    static Member of(SentinelConfig config) throws SocketException {
+    static HostAndPort of(SentinelConfig config) throws SocketException {
         int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
         var announced = config.announceHost();
         if (announced != null) {
-            return new Member(announced, port);
+            return new HostAndPort(announced, port);
         }
         for (var peer : config.peers()) {
             if (peer.port() == port && isHere(peer.host())) {
                 return peer;
             }
         }
-        return new Member(host(config), port);
+        return new HostAndPort(host(config), port);
     }
 
     /// The announced address if there is one. Otherwise `askedHost`, at which an operator has reached this sentinel,
     /// unless that is a loopback address and some of the other sentinels are on other machines.
     ///
     /// @param others the sentinels that must reach this one
-    static Member of(SentinelConfig config, String askedHost, List<Member> others) throws SocketException {
+    static HostAndPort of(SentinelConfig config, String askedHost, List<HostAndPort> others) throws SocketException {
         int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
         var announced = config.announceHost();
         if (announced != null) {
-            return new Member(announced, port);
+            return new HostAndPort(announced, port);
         }
         boolean isReachable = !isLocal(askedHost) || others.stream().allMatch(other -> isLocal(other.host()));
-        return new Member(isReachable ? askedHost : outward(), port);
+        return new HostAndPort(isReachable ? askedHost : outward(), port);
     }
 
     /// The address from which this machine reaches the other members, or else the first of `nodes` that is not a
@@ -59,12 +59,13 @@ final class OwnAddress {
     /// Members come first, because a master may be on a network that they cannot reach, such as a Docker bridge.
     ///
     /// @param present stays if it leads to any member. Otherwise members could swap networks for ever
-    static Optional<Member> towards(SentinelConfig config, Member present, List<String> members, List<String> nodes) {
+    static Optional<HostAndPort> towards(
+            SentinelConfig config, HostAndPort present, List<String> members, List<String> nodes) {
         long deadlineNs = System.nanoTime() + HostLookups.SEARCH_NS_MAX;
         int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
         return Optional.ofNullable(config.announceHost())
                 .or(() -> choose(present.host(), members, nodes, host -> route(config, host, deadlineNs)))
-                .map(host -> new Member(host, port));
+                .map(host -> new HostAndPort(host, port));
     }
 
     /// @param source the address at which the destination reaches this sentinel
@@ -157,7 +158,8 @@ final class OwnAddress {
             var address = master.address();
             return address == null ? Stream.<String>empty() : Stream.of(address.host());
         });
-        return Stream.concat(masters, config.peers().stream().map(Member::host)).allMatch(OwnAddress::isLocal);
+        return Stream.concat(masters, config.peers().stream().map(HostAndPort::host))
+                .allMatch(OwnAddress::isLocal);
     }
 
     private static String outward() throws SocketException {

@@ -17,6 +17,7 @@ import io.redpoll.platform.process.HeapCleaner;
 import io.redpoll.platform.process.LogFile;
 import io.redpoll.platform.process.ServiceManager;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.ReleaseRequest;
@@ -27,7 +28,6 @@ import io.redpoll.sentinel.config.SentinelFile;
 import io.redpoll.sentinel.control.ClusterCreation;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.event.SentinelLog;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.resp.SentinelRespServer;
 import java.io.IOException;
@@ -80,7 +80,7 @@ public final class Sentinel implements AutoCloseable {
     /// @param loops the monitor to which this sentinel adds its event loops
     /// @param onRelease restarts this sentinel under a given address, so that it can join another group, and
     ///     returns at once; null if a restart is not possible
-    Sentinel(SentinelConfig config, SentinelLog log, LoopWatch loops, @Nullable Consumer<Member> onRelease)
+    Sentinel(SentinelConfig config, SentinelLog log, LoopWatch loops, @Nullable Consumer<HostAndPort> onRelease)
             throws IOException, InterruptedException {
         try {
             tls.configure(config.tls());
@@ -94,7 +94,7 @@ public final class Sentinel implements AutoCloseable {
         var logins = new ConfiguredLogins(config);
         updates = new FileUpdates(config.file(), id, events);
         var assigned = AssignedGroup.read(config.directory());
-        Member self;
+        HostAndPort self;
         InitialGroup initial;
         if (assigned == null) {
             self = OwnAddress.of(config);
@@ -170,7 +170,7 @@ public final class Sentinel implements AutoCloseable {
                 config.knownSentinels());
     }
 
-    private static Member addressFor(SentinelConfig config, ReleaseRequest request) {
+    private static HostAndPort addressFor(SentinelConfig config, ReleaseRequest request) {
         var others = request.getGroupList().stream()
                 .map(peer -> Peer.of(peer).member())
                 .toList();

@@ -2,10 +2,10 @@ package io.redpoll.sentinel;
 
 import io.redpoll.platform.net.LoopWatch;
 import io.redpoll.platform.process.MeasuredHeap;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.SentinelLog;
-import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +40,7 @@ final class SentinelProcess implements AutoCloseable {
         }
     }
 
-    private synchronized void release(Member self) {
+    private synchronized void release(HostAndPort self) {
         if (!isReleased) {
             isReleased = true;
             // Not a daemon thread: while the sentinel restarts, no other thread keeps the process alive.
@@ -48,7 +48,7 @@ final class SentinelProcess implements AutoCloseable {
         }
     }
 
-    private void restart(Member self) {
+    private void restart(HostAndPort self) {
         try {
             awaitStart();
             close();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.AttachmentGrpc;
 import io.redpoll.proto.rpc.EnterRequest;
@@ -14,7 +15,6 @@ import io.redpoll.proto.rpc.ReleaseRequest;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.event.SentinelLog;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
 import java.nio.file.Path;
@@ -30,10 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Sentinel processes that an operator has detached or attached, on a machine that gets another address.
 class AssignedGroupTest {
-    private static final Member FORMER = new Member("10.0.0.1", 26_379);
-    private static final Member PRESENT = new Member("10.1.0.1", 26_379);
-    private static final Member OTHER = new Member("10.0.0.2", 26_379);
-    private static final Member MOVED = new Member("10.1.0.2", 26_379);
+    private static final HostAndPort FORMER = new HostAndPort("10.0.0.1", 26_379);
+    private static final HostAndPort PRESENT = new HostAndPort("10.1.0.1", 26_379);
+    private static final HostAndPort OTHER = new HostAndPort("10.0.0.2", 26_379);
+    private static final HostAndPort MOVED = new HostAndPort("10.1.0.2", 26_379);
 
     @TempDir
     Path directory;
@@ -67,10 +67,10 @@ class AssignedGroupTest {
     @Test
     void onlyOneOfConcurrentRequestsIsSaved() throws Exception {
         whileWaiting((stub, assigned) -> {
-            var accepted = new ConcurrentLinkedQueue<Member>();
+            var accepted = new ConcurrentLinkedQueue<HostAndPort>();
             try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
                 for (int port = 1; port <= 30; port++) {
-                    var other = new Member(OTHER.host(), port);
+                    var other = new HostAndPort(OTHER.host(), port);
                     var _ = threads.submit(() -> {
                         var _ = stub.enter(request(other.host(), other.port()));
                         accepted.add(other);
@@ -95,7 +95,7 @@ class AssignedGroupTest {
     }
 
     private void whileWaiting(Operator operator) throws Exception {
-        var self = new Member("127.0.0.1", Ports.take());
+        var self = new HostAndPort("127.0.0.1", Ports.take());
         var channel = PeerChannels.anonymous().to(self.host(), self.port()).build();
         try (var port = new PeerPort(self)) {
             var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));

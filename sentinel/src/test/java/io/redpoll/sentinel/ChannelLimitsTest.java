@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.GroupPeer;
 import io.redpoll.proto.rpc.GroupReply;
@@ -19,7 +20,6 @@ import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.channel.Probe;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.discovery.GroupView;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Ports;
 import java.util.Collections;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /// What forged addresses and nodes can make [RpcChannels] keep.
 class ChannelLimitsTest {
-    private final Member master = new Member("127.0.0.1", Ports.take());
+    private final HostAndPort master = new HostAndPort("127.0.0.1", Ports.take());
     private final RpcChannels channels = TestChannels.anonymous();
 
     @AfterEach

@@ -3,6 +3,7 @@ package io.redpoll.sentinel;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.AgreeReply;
 import io.redpoll.proto.rpc.AgreeRequest;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -25,7 +26,6 @@ import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.ShardGrpc;
 import io.redpoll.proto.rpc.StatusReply;
 import io.redpoll.proto.rpc.StatusRequest;
-import io.redpoll.sentinel.raft.Member;
 import java.util.Collection;
 import java.util.List;
 import java.util.Queue;
@@ -106,7 +106,7 @@ final class FakeNode extends ShardGrpc.ShardImplBase implements AutoCloseable {
         role = Role.REPLICA;
         leaderId = "";
         missedLeader = true;
-        port = new PeerPort(new Member(entry.getHost(), entry.getPort()), this::answer);
+        port = new PeerPort(new HostAndPort(entry.getHost(), entry.getPort()), this::answer);
         var ignored = port.server().offer(this);
     }
 

@@ -3,9 +3,9 @@ package io.redpoll.sentinel;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.Context;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.event.SentinelLog;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
@@ -33,7 +33,7 @@ class GroupSearchTest {
     private static List<Peer> awaitSilentSentinel(Duration timeout) throws IOException, InterruptedException {
         var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));
         try (var channels = TestChannels.anonymous()) {
-            var search = new GroupSearch(List.of(new Member("127.0.0.1", Ports.take(1))), List.of(), channels);
+            var search = new GroupSearch(List.of(new HostAndPort("127.0.0.1", Ports.take(1))), List.of(), channels);
             return search.await(events, false, WaitLimit.of(timeout));
         }
     }

@@ -3,8 +3,8 @@ package io.redpoll.sentinel;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.sentinel.config.SentinelConfig;
-import io.redpoll.sentinel.raft.Member;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.List;
@@ -30,9 +30,9 @@ class OwnAddressTest {
         var config = SentinelConfigs.of("--port 7");
 
         assertEquals(Optional.empty(), towards(config, List.of("127.0.0.1")));
-        assertEquals(own, towards(config, hosts).map(Member::host).orElse("127.0.0.1"));
+        assertEquals(own, towards(config, hosts).map(HostAndPort::host).orElse("127.0.0.1"));
         assertEquals(
-                Optional.of(new Member("name", 7)),
+                Optional.of(new HostAndPort("name", 7)),
                 towards(SentinelConfigs.of("--port 7 --sentinel announce-ip name"), hosts));
     }
 
@@ -60,8 +60,8 @@ class OwnAddressTest {
                 .orElseThrow();
     }
 
-    private static Optional<Member> towards(SentinelConfig config, List<String> nodes) {
-        return OwnAddress.towards(config, new Member("127.0.0.1", 7), List.of(), nodes);
+    private static Optional<HostAndPort> towards(SentinelConfig config, List<String> nodes) {
+        return OwnAddress.towards(config, new HostAndPort("127.0.0.1", 7), List.of(), nodes);
     }
 
     private static String outward(String... addresses) {

@@ -16,8 +16,8 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.LineBasedFrameDecoder;
 import io.redpoll.platform.net.EventLoops;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerServer;
-import io.redpoll.sentinel.raft.Member;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,12 +36,12 @@ public final class PeerPort implements AutoCloseable {
     private final UnaryOperator<String> replies;
 
     /// Replies with OK to all commands.
-    public PeerPort(Member address) {
+    public PeerPort(HostAndPort address) {
         this(address, command -> "+OK\r\n");
     }
 
     /// @param replies returns the RESP for the name of each command except UPGRADE; empty to answer it later
-    PeerPort(Member address, UnaryOperator<String> replies) {
+    PeerPort(HostAndPort address, UnaryOperator<String> replies) {
         this.replies = replies;
         listener = new ServerBootstrap()
                 .group(LOOPS)

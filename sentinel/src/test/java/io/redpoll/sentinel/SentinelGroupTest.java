@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Needs;
@@ -115,7 +115,7 @@ class SentinelGroupTest {
         sentinels.stop(0);
         var second = sentinels.members.get(1);
         var third = sentinels.members.get(2);
-        var successor = new Member("127.0.0.1", Ports.take(1));
+        var successor = new HostAndPort("127.0.0.1", Ports.take(1));
         sentinels.start(3, successor, List.of(successor, second, third));
         var all = List.of(second, third, successor);
         Await.until(
@@ -128,7 +128,7 @@ class SentinelGroupTest {
                         .map(SentinelEntry::getPort)
                         .sorted()
                         .toList()
-                        .equals(all.stream().map(Member::port).sorted().toList()));
+                        .equals(all.stream().map(HostAndPort::port).sorted().toList()));
         sentinels.stop(1);
         Await.until(
                 "two of three go on",
@@ -147,7 +147,7 @@ class SentinelGroupTest {
                 () -> nodes.get(2).leaderId().equals(nodes.get(0).id()));
         sentinels.stopAll();
         var moved = sentinels.members.stream()
-                .map(member -> new Member("127.0.0.2", member.port()))
+                .map(member -> new HostAndPort("127.0.0.2", member.port()))
                 .toList();
         sentinels.start(1, moved.get(1), moved);
         sentinels.start(0, moved.get(0), moved);
@@ -178,14 +178,14 @@ class SentinelGroupTest {
     }
 
     /// Waits until every sentinel knows the addresses of all members.
-    private void awaitAddresses(List<Member> expected) {
+    private void awaitAddresses(List<HostAndPort> expected) {
         for (var sentinel : sentinels.all()) {
             Await.until("all are where they should be", () -> {
                 var known = IntStream.range(0, expected.size())
                         .mapToObj(index -> sentinel.group().state().sentinels().stream()
                                 .filter(entry -> entry.getId().equals(TestSentinels.id(index)))
                                 .findFirst()
-                                .map(entry -> new Member(entry.getHost(), entry.getPort()))
+                                .map(entry -> new HostAndPort(entry.getHost(), entry.getPort()))
                                 .orElse(null))
                         .toList();
                 return known.equals(expected);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.Configure;
@@ -17,7 +18,6 @@ import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.event.SentinelLog;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import io.redpoll.testing.Await;
@@ -49,7 +49,7 @@ final class TestSentinels implements AutoCloseable {
     }
 
     /// The addresses of the sentinels, unless a test starts them elsewhere.
-    final List<Member> members;
+    final List<HostAndPort> members;
 
     /// The port of the first node of a cluster. The others have the next ones.
     final int nodePort = Ports.take(4);
@@ -66,7 +66,7 @@ final class TestSentinels implements AutoCloseable {
         this.directory = directory;
         int port = Ports.take(3);
         members = IntStream.range(port, port + 3)
-                .mapToObj(each -> new Member("127.0.0.1", each))
+                .mapToObj(each -> new HostAndPort("127.0.0.1", each))
                 .toList();
     }
 
@@ -87,7 +87,7 @@ final class TestSentinels implements AutoCloseable {
 
     /// @param self the address of this sentinel
     /// @param group the addresses in its configuration
-    void start(int index, Member self, List<Member> group) throws IOException, InterruptedException {
+    void start(int index, HostAndPort self, List<HostAndPort> group) throws IOException, InterruptedException {
         var told = new Events(LOG);
         told.subscribe((event, message) -> events.add(event + " " + message));
         var port = new PeerPort(self);

@@ -2,10 +2,10 @@ package io.redpoll.cli.activity;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.util.HashSet;
 import java.util.Map;
@@ -46,7 +46,7 @@ public final class ActivityReader implements AutoCloseable {
         try {
             var connection = connections.get(node.getId());
             if (connection == null) {
-                connection = new RespClient(NodeAddress.of(node), credentials, TIMEOUT_MS);
+                connection = new RespClient(HostAndPort.of(node), credentials, TIMEOUT_MS);
                 connections.put(node.getId(), connection);
             }
             var counters = Counters.read(connection);

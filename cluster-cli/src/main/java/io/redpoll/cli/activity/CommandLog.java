@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -47,7 +47,7 @@ public final class CommandLog {
     /// @param command the command with its arguments, which the node has shortened
     public record Entry(
             Reason reason,
-            NodeAddress node,
+            HostAndPort node,
             long atSeconds,
             long amount,
             String command,
@@ -55,7 +55,7 @@ public final class CommandLog {
             String clientName) {
         public ObjectNode json() {
             return Json.object()
-                    .put("node", node.toString())
+                    .put("node", node.display())
                     .put("time", atSeconds)
                     .put(reason.unit, amount)
                     .put("command", command)
@@ -83,9 +83,9 @@ public final class CommandLog {
     ///
     /// @throws OperatorException if the user is not allowed to read them
     public static Found of(ClusterView view, Credentials credentials, int count, Reason... reasons) {
-        var silent = ConcurrentHashMap.<NodeAddress>newKeySet();
+        var silent = ConcurrentHashMap.<HostAndPort>newKeySet();
         var entries = Parallel.ask(view.map().getNodesList(), node -> {
-                    var address = NodeAddress.of(node);
+                    var address = HostAndPort.of(node);
                     var found = view.status(node.getId()) == null ? null : of(address, credentials, count, reasons);
                     if (found == null) {
                         silent.add(address);
@@ -101,7 +101,7 @@ public final class CommandLog {
     }
 
     /// The entries of one node; null if it does not answer.
-    private static @Nullable List<Entry> of(NodeAddress node, Credentials credentials, int count, Reason... reasons) {
+    private static @Nullable List<Entry> of(HostAndPort node, Credentials credentials, int count, Reason... reasons) {
         var entries = new ArrayList<Entry>();
         try (var resp = new RespClient(node, credentials)) {
             for (var reason : reasons) {
@@ -120,7 +120,7 @@ public final class CommandLog {
                         .map(word -> word.getBytes(US_ASCII))
                         .toList());
         if (!(reply instanceof List<?> entries)) {
-            throw new OperatorException(resp.address() + " does not show its log of commands: " + reply);
+            throw new OperatorException(resp.address().display() + " does not show its log of commands: " + reply);
         }
         for (var each : entries) {
             if (each instanceof List<?> fields

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Pause;
 import io.redpoll.cli.terminal.Tasks;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +26,7 @@ public final class HotKeys {
     /// A key and the load that it caused on its master.
     ///
     /// @param cost processor time in microseconds, or network bytes; includes only the sampled commands
-    public record HotKey(KeyName key, NodeAddress node, long cost) {}
+    public record HotKey(KeyName key, HostAndPort node, long cost) {}
 
     /// The result of a search.
     ///
@@ -43,7 +43,7 @@ public final class HotKeys {
     public static Found search(ClusterView view, Credentials credentials, int count, Duration time) {
         var byTime = new ArrayList<HotKey>();
         var byBytes = new ArrayList<HotKey>();
-        var silent = new ArrayList<NodeAddress>();
+        var silent = new ArrayList<HostAndPort>();
         try (var tasks = new Tasks<Found>()) {
             for (var shard : view.map().getShardsList()) {
                 var master = view.address(shard.getMaster());
@@ -69,7 +69,7 @@ public final class HotKeys {
                 .toList();
     }
 
-    private static Found search(NodeAddress node, Credentials credentials, int count, Duration time) {
+    private static Found search(HostAndPort node, Credentials credentials, int count, Duration time) {
         try (var resp = new RespClient(node, credentials)) {
             var start = "HOTKEYS START METRICS 2 CPU NET COUNT %d DURATION %d SAMPLE %d"
                     .formatted(count, Math.max(1, time.toSeconds()), SAMPLE_RATIO);
@@ -90,7 +90,7 @@ public final class HotKeys {
     private static void require(RespClient resp, String command) {
         var reply = String.valueOf(resp.call(List.of(command.split(" ", -1))));
         if (reply.startsWith("(error)")) {
-            throw new OperatorException(resp.address() + ": " + reply.substring("(error) ".length()));
+            throw new OperatorException(resp.address().display() + ": " + reply.substring("(error) ".length()));
         }
     }
 
@@ -100,7 +100,7 @@ public final class HotKeys {
                 .toList();
     }
 
-    private static Found found(NodeAddress node, @Nullable Object reply) {
+    private static Found found(HostAndPort node, @Nullable Object reply) {
         var byTime = new ArrayList<HotKey>();
         var byBytes = new ArrayList<HotKey>();
         if (reply instanceof List<?> searches && !searches.isEmpty() && searches.getFirst() instanceof List<?> fields) {
@@ -117,7 +117,7 @@ public final class HotKeys {
         return new Found(byTime, byBytes, new SilentNodes(List.of()));
     }
 
-    private static void add(NodeAddress node, List<?> keys, List<HotKey> to) {
+    private static void add(HostAndPort node, List<?> keys, List<HotKey> to) {
         for (int i = 0; i + 1 < keys.size(); i += 2) {
             if (keys.get(i) instanceof byte[] key && keys.get(i + 1) instanceof Long cost) {
                 to.add(new HotKey(KeyName.of(key), node, cost));

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ShardEntry;
 import io.redpoll.proto.rpc.StatusReply;
 import java.util.Comparator;
@@ -47,7 +47,7 @@ public final class KeyScan {
     ///
     /// @param ttlMs −1 if the key does not expire
     /// @param rank the size in bytes or the negated time of expiry, depending on the [Order]
-    public record ScannedKey(KeyName key, NodeAddress node, String type, long bytes, long ttlMs, long rank) {}
+    public record ScannedKey(KeyName key, HostAndPort node, String type, long bytes, long ttlMs, long rank) {}
 
     /// The result of a search.
     ///
@@ -65,7 +65,7 @@ public final class KeyScan {
     private final int count;
     private final AtomicLong scanned = new AtomicLong();
     private final AtomicLong refused = new AtomicLong();
-    private final Set<NodeAddress> silent = ConcurrentHashMap.newKeySet();
+    private final Set<HostAndPort> silent = ConcurrentHashMap.newKeySet();
     private final PriorityQueue<ScannedKey> best = new PriorityQueue<>(BY_RANK);
 
     private KeyScan(Credentials credentials, Order order, int count) {
@@ -99,7 +99,7 @@ public final class KeyScan {
     }
 
     /// A replica that has all data, or else the master; empty if none answers.
-    private static Optional<NodeAddress> source(ClusterView view, ShardEntry shard) {
+    private static Optional<HostAndPort> source(ClusterView view, ShardEntry shard) {
         return shard.getReplicasList().stream()
                 .filter(id -> isComplete(view.status(id)))
                 .findFirst()
@@ -115,7 +115,7 @@ public final class KeyScan {
         return best.stream().sorted(BY_RANK.reversed()).toList();
     }
 
-    private boolean scan(NodeAddress node) {
+    private boolean scan(HostAndPort node) {
         try (var resp = new RespClient(node, credentials)) {
             resp.call(List.of("READONLY"));
             var cursor = "0".getBytes(US_ASCII);
@@ -126,7 +126,7 @@ public final class KeyScan {
                 if (!(reply instanceof List<?> parts
                         && parts.getFirst() instanceof byte[] next
                         && parts.getLast() instanceof List<?> keys)) {
-                    throw new OperatorException(node + " refused to list its keys: " + reply);
+                    throw new OperatorException(node.display() + " refused to list its keys: " + reply);
                 }
                 measure(resp, keys.stream().map(key -> (byte[]) key).toList());
                 cursor = next;
@@ -156,7 +156,7 @@ public final class KeyScan {
                     refused.incrementAndGet();
                     continue;
                 }
-                throw new OperatorException(resp.address() + ": " + refusal.replace("(error) ", ""));
+                throw new OperatorException(resp.address().display() + ": " + refusal.replace("(error) ", ""));
             }
             if (replies.get(i) instanceof Long amount && amount >= 0) {
                 long rank = order == Order.LARGEST ? amount : -amount;

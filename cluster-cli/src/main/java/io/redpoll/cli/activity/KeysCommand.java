@@ -101,7 +101,9 @@ public final class KeysCommand implements Callable<Integer> {
     private void table(String unit, List<HotKey> keys, double divisor) {
         var table = new TextTable(">" + unit, "node", "key");
         keys.forEach(key -> table.row(
-                "%.1f".formatted(key.cost() / divisor), key.node(), key.key().shown()));
+                "%.1f".formatted(key.cost() / divisor),
+                key.node().display(),
+                key.key().shown()));
         table.print(terminal);
     }
 
@@ -115,7 +117,7 @@ public final class KeysCommand implements Callable<Integer> {
                 .forEach(key -> table.row(
                         Terminal.figure(key.bytes()),
                         key.type(),
-                        key.node(),
+                        key.node().display(),
                         key.key().shown()));
         table.print(terminal);
         found.silent().warn(terminal);
@@ -138,7 +140,7 @@ public final class KeysCommand implements Callable<Integer> {
         keys.forEach(key -> to.addObject()
                 .put("key", key.key().shown())
                 .put("id", key.key().id())
-                .put("node", key.node().toString())
+                .put("node", key.node().display())
                 .put(unit, key.cost()));
     }
 
@@ -155,7 +157,7 @@ public final class KeysCommand implements Callable<Integer> {
             var json = list.addObject()
                     .put("key", key.key().shown())
                     .put("id", key.key().id())
-                    .put("node", key.node().toString())
+                    .put("node", key.node().display())
                     .put("type", key.type())
                     .put("bytes", key.bytes())
                     .put("ttlMs", key.ttlMs());

@@ -1,16 +1,16 @@
 package io.redpoll.cli.activity;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The nodes that are missing in a result, because they did not answer.
-public record SilentNodes(List<NodeAddress> addresses) {
-    static SilentNodes of(Collection<NodeAddress> addresses) {
+public record SilentNodes(List<HostAndPort> addresses) {
+    static SilentNodes of(Collection<HostAndPort> addresses) {
         return new SilentNodes(List.copyOf(addresses));
     }
 
@@ -19,12 +19,12 @@ public record SilentNodes(List<NodeAddress> addresses) {
             terminal.line("%s incomplete, because these nodes do not answer: %s"
                     .formatted(
                             terminal.styled(Style.DOUBTFUL, "[WARN]"),
-                            addresses.stream().map(NodeAddress::toString).collect(Collectors.joining(", "))));
+                            addresses.stream().map(HostAndPort::display).collect(Collectors.joining(", "))));
         }
     }
 
     public void addTo(ObjectNode json) {
         var list = json.putArray("silent");
-        addresses.forEach(node -> list.add(node.toString()));
+        addresses.forEach(node -> list.add(node.display()));
     }
 }

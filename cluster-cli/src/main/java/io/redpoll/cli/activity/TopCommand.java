@@ -4,7 +4,6 @@ import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
 import io.redpoll.cli.cluster.Sentinels;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
@@ -12,6 +11,7 @@ import io.redpoll.cli.terminal.Pause;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.cli.terminal.TextTable;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.time.Duration;
 import java.util.Map;
@@ -102,9 +102,19 @@ public final class TopCommand implements Callable<Integer> {
         for (var node : view.map().getNodesList()) {
             var activity = activities.get(node.getId());
             if (activity == null) {
-                table.row(NodeAddress.of(node), terminal.styled(Style.BAD, "down"), "", "", "", "", "", "", "", "");
+                table.row(
+                        HostAndPort.of(node).display(),
+                        terminal.styled(Style.BAD, "down"),
+                        "",
+                        "",
+                        "",
+                        "",
+                        "",
+                        "",
+                        "",
+                        "");
             } else {
-                table.row(cells(NodeAddress.of(node).toString(), role(view, node), activity));
+                table.row(cells(HostAndPort.of(node).display(), role(view, node), activity));
                 sum = sum.plus(activity);
             }
         }
@@ -141,7 +151,7 @@ public final class TopCommand implements Callable<Integer> {
         var nodes = root.putArray("nodes");
         for (var node : view.map().getNodesList()) {
             var entry = nodes.addObject()
-                    .put("address", NodeAddress.of(node).toString())
+                    .put("address", HostAndPort.of(node).display())
                     .put("role", role(view, node));
             var activity = activities.get(node.getId());
             entry.put("answers", activity != null && activity.isKnown());

@@ -4,7 +4,6 @@ import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
 import io.redpoll.cli.cluster.Sentinels;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Cleanup;
 import io.redpoll.cli.terminal.Json;
@@ -13,6 +12,7 @@ import io.redpoll.cli.terminal.Pause;
 import io.redpoll.cli.terminal.Tasks;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.CutMade;
@@ -197,7 +197,7 @@ public final class BackupCommand implements Callable<Integer> {
             for (var shard : map.getShardsList()) {
                 var node = view.node(shard.getMaster());
                 var address = channels.address(node);
-                streams.add(new ShardSnapshotCall(NodeAddress.of(node), channels.to(address)));
+                streams.add(new ShardSnapshotCall(HostAndPort.of(node), channels.to(address)));
             }
             long readyBy = System.nanoTime() + READY_WITHIN.toNanos();
             streams.forEach(stream -> stream.awaitReady(readyBy));

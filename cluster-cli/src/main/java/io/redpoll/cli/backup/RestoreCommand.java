@@ -2,7 +2,6 @@ package io.redpoll.cli.backup;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.KeySender;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.membership.NewCluster;
 import io.redpoll.cli.terminal.Json;
@@ -10,6 +9,7 @@ import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,7 +51,7 @@ public final class RestoreCommand implements Callable<Integer> {
             arity = "0..*",
             paramLabel = "HOST:PORT",
             description = "The empty nodes of a new cluster, as for create.")
-    private List<NodeAddress> addresses = List.of();
+    private List<HostAndPort> addresses = List.of();
 
     @Option(names = "--from", required = true, paramLabel = "DIR", description = "The directory of a backup.")
     private Path from = Path.of("");
@@ -61,7 +61,7 @@ public final class RestoreCommand implements Callable<Integer> {
             paramLabel = "HOST:PORT",
             description = "Any node or sentinel of an existing cluster. Keys of the backup replace keys with the same"
                     + " name.")
-    private @Nullable NodeAddress into;
+    private @Nullable HostAndPort into;
 
     @Mixin
     private NewCluster creation = new NewCluster();
@@ -95,7 +95,7 @@ public final class RestoreCommand implements Callable<Integer> {
     /// Waits for the cluster if it is still being created.
     ///
     /// @return null if the operator answered no
-    private @Nullable ClusterView existing(NodeAddress seed, RpcChannels channels) {
+    private @Nullable ClusterView existing(HostAndPort seed, RpcChannels channels) {
         var cluster = creation.serving()
                 .await(() -> creation.options().sentinels(seed, channels).map(), channels, this::progress);
         var question = "The cluster has %s keys. Restore into it, and replace keys that the backup has, too?"

@@ -4,9 +4,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.BackupGrpc;
 import io.redpoll.proto.rpc.BackupReply;
 import io.redpoll.proto.rpc.BackupRequest;
@@ -25,10 +25,10 @@ final class ShardSnapshotCall implements AutoCloseable {
     /// How many parts of the file may be in transit while one part is being written to disk.
     private static final int WINDOW = 4;
 
-    private final NodeAddress master;
+    private final HostAndPort master;
     private final Replies replies = new Replies();
 
-    ShardSnapshotCall(NodeAddress master, ManagedChannel channel) {
+    ShardSnapshotCall(HostAndPort master, ManagedChannel channel) {
         this.master = master;
         BackupGrpc.newStub(channel).snapshot(replies);
         replies.send(BackupRequest.newBuilder()
@@ -67,7 +67,7 @@ final class ShardSnapshotCall implements AutoCloseable {
     }
 
     private OperatorException unexpected() {
-        return new OperatorException(master + " sent an unexpected reply");
+        return new OperatorException(master.display() + " sent an unexpected reply");
     }
 
     /// Cancels the call to the node if it is still running.
@@ -104,7 +104,9 @@ final class ShardSnapshotCall implements AutoCloseable {
                     return reply;
                 }
                 throw new OperatorException(
-                        next == null ? master + " does not answer in time" : master + " has cancelled: " + next);
+                        next == null
+                                ? master.display() + " does not answer in time"
+                                : master.display() + " has cancelled: " + next);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new OperatorException("interrupted");

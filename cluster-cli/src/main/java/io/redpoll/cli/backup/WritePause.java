@@ -3,9 +3,9 @@ package io.redpoll.cli.backup;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ final class WritePause implements AutoCloseable {
     private boolean holds;
 
     /// Connects; does not pause anything yet.
-    WritePause(List<NodeAddress> addresses, Credentials credentials) {
+    WritePause(List<HostAndPort> addresses, Credentials credentials) {
         try {
             addresses.forEach(address -> masters.add(new RespClient(address, credentials)));
         } catch (OperatorException e) {
@@ -57,7 +57,7 @@ final class WritePause implements AutoCloseable {
         for (var master : masters) {
             var reply = master.replies(1).getFirst();
             if (!"OK".equals(reply)) {
-                throw new OperatorException(master.address() + " does not pause writes: " + reply);
+                throw new OperatorException(master.address().display() + " does not pause writes: " + reply);
             }
         }
     }

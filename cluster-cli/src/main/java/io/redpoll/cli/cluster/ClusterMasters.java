@@ -1,9 +1,10 @@
 package io.redpoll.cli.cluster;
 
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,8 +17,8 @@ public final class ClusterMasters {
     /// Asks a node for the masters with CLUSTER SLOTS, so only the node's client port is needed.
     ///
     /// @throws OperatorException if a slot has no master
-    public static Map<NodeAddress, BitSet> of(RespClient asked) {
-        var masters = new LinkedHashMap<NodeAddress, BitSet>();
+    public static Map<HostAndPort, BitSet> of(RespClient asked) {
+        var masters = new LinkedHashMap<HostAndPort, BitSet>();
         var all = new BitSet(HashSlot.COUNT);
         if (asked.call(List.of("CLUSTER", "SLOTS")) instanceof List<?> ranges) {
             for (var each : ranges) {
@@ -38,16 +39,16 @@ public final class ClusterMasters {
         }
         if (all.cardinality() < HashSlot.COUNT) {
             throw new OperatorException("the cluster of %s serves only %d of 16384 slots: repair it first"
-                    .formatted(asked.address(), all.cardinality()));
+                    .formatted(asked.address().display(), all.cardinality()));
         }
         return masters;
     }
 
     /// The address of a master. A node that does not know its own address leaves it empty.
-    private static NodeAddress address(RespClient asked, List<?> master) {
+    private static HostAndPort address(RespClient asked, List<?> master) {
         var host = master.get(0) instanceof String named && !named.isEmpty() && !named.equals("?")
                 ? named
                 : asked.address().host();
-        return NodeAddress.parse(host + ":" + master.get(1));
+        return AddressParser.parse(host + ":" + master.get(1));
     }
 }

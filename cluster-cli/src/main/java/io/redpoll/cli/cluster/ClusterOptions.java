@@ -2,13 +2,14 @@ package io.redpoll.cli.cluster;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlGrpc;
@@ -27,7 +28,7 @@ public final class ClusterOptions {
     public static final String USUAL_NODE = "the environment's REDPOLL_NODE, or else 127.0.0.1:7000";
 
     /// The address of the first node that bin/up starts.
-    private static final NodeAddress FIRST_NODE = new NodeAddress("127.0.0.1", 7000);
+    private static final HostAndPort FIRST_NODE = new HostAndPort("127.0.0.1", 7000);
 
     private static final String ASK_ANOTHER = "; name another node of the cluster, or its sentinels with --sentinels";
 
@@ -39,7 +40,7 @@ public final class ClusterOptions {
             split = ",",
             paramLabel = "HOST:PORT",
             description = "The sentinels (default: those that the node knows).")
-    private List<NodeAddress> sentinels = List.of();
+    private List<HostAndPort> sentinels = List.of();
 
     @Option(names = "--json", description = "Write JSON instead of tables.")
     private boolean isJson;
@@ -63,7 +64,7 @@ public final class ClusterOptions {
     }
 
     /// Options for a command that is not started from the command line.
-    public static ClusterOptions of(Credentials credentials, List<NodeAddress> sentinels) {
+    public static ClusterOptions of(Credentials credentials, List<HostAndPort> sentinels) {
         var options = new ClusterOptions();
         options.credentials = credentials;
         options.sentinels = sentinels;
@@ -73,27 +74,27 @@ public final class ClusterOptions {
     /// The node to ask if the command line names none.
     ///
     /// @param variable the environment variable `REDPOLL_NODE`, which the container image sets; null for none
-    public static NodeAddress usualNode(@Nullable String variable) {
+    public static HostAndPort usualNode(@Nullable String variable) {
         if (variable == null || variable.isEmpty()) {
             return FIRST_NODE;
         }
-        if (!NodeAddress.isAddress(variable)) {
+        if (!AddressParser.isAddress(variable)) {
             throw new OperatorException("the environment's REDPOLL_NODE is '" + variable + "', which is not HOST:PORT");
         }
-        return NodeAddress.parse(variable);
+        return AddressParser.parse(variable);
     }
 
     /// The node to ask first.
     ///
     /// @param named the node from the command line; null for the default: [#USUAL_NODE]
-    public static NodeAddress nodeOrUsual(@Nullable NodeAddress named) {
+    public static HostAndPort nodeOrUsual(@Nullable HostAndPort named) {
         return named == null ? usualNode(System.getenv("REDPOLL_NODE")) : named;
     }
 
     /// The sentinels of the cluster.
     ///
     /// @param seed any node or sentinel; null for the default node
-    public Sentinels sentinels(@Nullable NodeAddress seed, RpcChannels channels) {
+    public Sentinels sentinels(@Nullable HostAndPort seed, RpcChannels channels) {
         if (!sentinels.isEmpty()) {
             return new Sentinels(sentinels, credentials, channels);
         }
@@ -105,7 +106,7 @@ public final class ClusterOptions {
     }
 
     /// The sentinels that a node names in its configuration or its map, or the process itself if it is a sentinel.
-    private Sentinels knownBy(NodeAddress process, RpcChannels channels) {
+    private Sentinels knownBy(HostAndPort process, RpcChannels channels) {
         StatusReply status;
         try {
             status = Sentinels.statusWithMap(process, channels, Sentinels.READ_SECONDS);
@@ -113,7 +114,8 @@ public final class ClusterOptions {
             return asSentinel(process, e, channels);
         }
         if (!status.getClusterEnabled()) {
-            throw new OperatorException(process + " runs without a cluster: start it with --cluster-enabled yes");
+            throw new OperatorException(
+                    process.display() + " runs without a cluster: start it with --cluster-enabled yes");
         }
         try (var resp = new RespClient(process, credentials)) {
             var configured = Sentinels.knownBy(resp);
@@ -127,7 +129,7 @@ public final class ClusterOptions {
     }
 
     /// @param asNode why the process did not answer as a node
-    private Sentinels asSentinel(NodeAddress process, StatusRuntimeException asNode, RpcChannels channels) {
+    private Sentinels asSentinel(HostAndPort process, StatusRuntimeException asNode, RpcChannels channels) {
         var failure = asNode;
         if (asNode.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED) {
             try {
@@ -139,13 +141,13 @@ public final class ClusterOptions {
                 failure = RpcChannels.reason(asNode).contains("is a sentinel") ? e : asNode;
             }
         }
-        throw new OperatorException(
-                process + " " + RpcChannels.failure(failure) + (PeerErrors.isDenied(failure) ? "" : ASK_ANOTHER));
+        throw new OperatorException(process.display() + " " + RpcChannels.failure(failure)
+                + (PeerErrors.isDenied(failure) ? "" : ASK_ANOTHER));
     }
 
     /// The map that a node or its sentinels have; null if they know no cluster.
     @Nullable
-    public ClusterMap mapIfAny(NodeAddress node, RpcChannels channels) {
+    public ClusterMap mapIfAny(HostAndPort node, RpcChannels channels) {
         var known = sentinels.isEmpty() ? knownBy(node, channels) : new Sentinels(sentinels, credentials, channels);
         if (known.addresses().isEmpty()) {
             return null;
@@ -157,7 +159,7 @@ public final class ClusterOptions {
     /// The cluster map of the sentinels; if none answers, the newest one of the nodes.
     ///
     /// @throws OperatorException if there is no cluster yet
-    public ClusterMap map(@Nullable NodeAddress seed, RpcChannels channels) {
+    public ClusterMap map(@Nullable HostAndPort seed, RpcChannels channels) {
         return sentinels(seed, channels).latestMap();
     }
 }

@@ -2,9 +2,9 @@ package io.redpoll.cli.cluster;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.StatusRuntimeException;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -52,11 +52,11 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
         return new ClusterView(map, Map.copyOf(statuses), Map.copyOf(silent));
     }
 
-    public static ListenableFuture<StatusReply> status(NodeAddress address, RpcChannels channels) {
+    public static ListenableFuture<StatusReply> status(HostAndPort address, RpcChannels channels) {
         return status(address, channels, STATUS_SECONDS);
     }
 
-    public static ListenableFuture<StatusReply> status(NodeAddress address, RpcChannels channels, long seconds) {
+    public static ListenableFuture<StatusReply> status(HostAndPort address, RpcChannels channels, long seconds) {
         return ShardGrpc.newFutureStub(channels.to(address))
                 .withDeadlineAfter(seconds, TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
@@ -88,8 +88,8 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
                 .orElseGet(() -> NodeEntry.newBuilder().setId(id).setHost("?").build());
     }
 
-    public NodeAddress address(String id) {
-        return NodeAddress.of(node(id));
+    public HostAndPort address(String id) {
+        return HostAndPort.of(node(id));
     }
 
     /// The node's shard; null if the node is in the map but in no shard
@@ -137,7 +137,7 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     /// Finds a node by its address, its id or the beginning of its id.
     public NodeEntry find(String text) {
         var found = map.getNodesList().stream()
-                .filter(node -> NodeAddress.of(node).toString().equals(text)
+                .filter(node -> HostAndPort.of(node).display().equals(text)
                         || (node.getHostname() + ":" + node.getPort()).equals(text)
                         || node.getId().startsWith(text))
                 .toList();

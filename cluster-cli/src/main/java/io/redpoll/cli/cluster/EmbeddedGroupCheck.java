@@ -1,9 +1,9 @@
 package io.redpoll.cli.cluster;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Parallel;
 import io.redpoll.node.cluster.EmbeddedSentinel;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.SentinelEntry;
 import java.util.List;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -37,7 +37,7 @@ public final class EmbeddedGroupCheck {
                     .getSentinelsCount();
             if (known < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_COUNT)) {
                 problems.add("node %s knows only %d of %d sentinels"
-                        .formatted(NodeAddress.of(node), known, map.getSentinelsCount()));
+                        .formatted(HostAndPort.of(node).display(), known, map.getSentinelsCount()));
             }
             return true;
         });

@@ -1,6 +1,6 @@
 package io.redpoll.cli.cluster;
 
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.proto.cluster.HostAndPort;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Parameters;
 
@@ -10,11 +10,11 @@ public final class SeedNode {
             arity = "0..1",
             paramLabel = "HOST:PORT",
             description = "Any node or sentinel of the cluster (default: " + ClusterOptions.USUAL_NODE + ").")
-    private @Nullable NodeAddress address;
+    private @Nullable HostAndPort address;
 
     /// The address from the command line; null if none was given.
     @Nullable
-    public NodeAddress address() {
+    public HostAndPort address() {
         return address;
     }
 }

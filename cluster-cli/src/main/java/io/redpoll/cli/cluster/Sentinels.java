@@ -2,13 +2,14 @@ package io.redpoll.cli.cluster;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.AdviceReply;
 import io.redpoll.proto.rpc.AdviceRequest;
@@ -41,22 +42,22 @@ public final class Sentinels {
     /// A change waits until a majority of the sentinels has accepted it, and perhaps for the election of a leader.
     private static final long CHANGE_SECONDS = 20;
 
-    private final List<NodeAddress> addresses;
+    private final List<HostAndPort> addresses;
     private final Credentials credentials;
     private final RpcChannels channels;
     private final long readSeconds;
 
-    private volatile @Nullable NodeAddress lastAnswering;
+    private volatile @Nullable HostAndPort lastAnswering;
 
     /// The last map that was read, so that its nodes can be asked if no sentinel answers; empty at first.
     private volatile ClusterMap lastMap;
 
-    public Sentinels(List<NodeAddress> addresses, Credentials credentials, RpcChannels channels) {
+    public Sentinels(List<HostAndPort> addresses, Credentials credentials, RpcChannels channels) {
         this(addresses, ClusterMap.getDefaultInstance(), credentials, channels, READ_SECONDS);
     }
 
     private Sentinels(
-            List<NodeAddress> addresses,
+            List<HostAndPort> addresses,
             ClusterMap lastMap,
             Credentials credentials,
             RpcChannels channels,
@@ -72,7 +73,7 @@ public final class Sentinels {
     /// The sentinels that a node of their cluster knows.
     ///
     /// @param map the node's cluster map; empty if the node is in no cluster
-    static Sentinels of(List<NodeAddress> addresses, ClusterMap map, Credentials credentials, RpcChannels channels) {
+    static Sentinels of(List<HostAndPort> addresses, ClusterMap map, Credentials credentials, RpcChannels channels) {
         return new Sentinels(addresses, map, credentials, channels, READ_SECONDS);
     }
 
@@ -91,7 +92,7 @@ public final class Sentinels {
         return new Sentinels(addresses, newest, others, othersChannels, readSeconds);
     }
 
-    public List<NodeAddress> addresses() {
+    public List<HostAndPort> addresses() {
         return addresses;
     }
 
@@ -99,16 +100,16 @@ public final class Sentinels {
     ///
     /// @param onlyInNodes whether to return only sentinels that run inside nodes, because `cluster-sentinels`
     ///     already gives the addresses of the sentinel processes
-    static List<NodeAddress> inMap(ClusterMap map, boolean onlyInNodes) {
+    static List<HostAndPort> inMap(ClusterMap map, boolean onlyInNodes) {
         var nodes = map.getNodesList().stream().map(NodeEntry::getId).toList();
         return map.getSentinelsList().stream()
                 .filter(sentinel -> !onlyInNodes || nodes.contains(sentinel.getId()))
-                .map(sentinel -> new NodeAddress(sentinel.getHost(), sentinel.getPort()))
+                .map(sentinel -> new HostAndPort(sentinel.getHost(), sentinel.getPort()))
                 .toList();
     }
 
     /// The cluster map that a node has; empty if it does not answer, or is in no cluster.
-    static ClusterMap mapOfNode(NodeAddress address, RpcChannels channels, long seconds) {
+    static ClusterMap mapOfNode(HostAndPort address, RpcChannels channels, long seconds) {
         try {
             return statusWithMap(address, channels, seconds).getMap();
         } catch (StatusRuntimeException noNode) {
@@ -116,20 +117,20 @@ public final class Sentinels {
         }
     }
 
-    static StatusReply statusWithMap(NodeAddress node, RpcChannels channels, long seconds) {
+    static StatusReply statusWithMap(HostAndPort node, RpcChannels channels, long seconds) {
         return ShardGrpc.newBlockingStub(channels.to(node))
                 .withDeadlineAfter(seconds, TimeUnit.SECONDS)
                 .status(StatusRequest.newBuilder().setWithMap(true).build());
     }
 
     /// The sentinels in a node's configuration; none if the directive is empty.
-    public static List<NodeAddress> knownBy(RespClient node) {
+    public static List<HostAndPort> knownBy(RespClient node) {
         String value = node.config("cluster-sentinels");
         return value == null
                 ? List.of()
                 : Arrays.stream(value.trim().split("[ ,]+", -1))
                         .filter(word -> !word.isEmpty())
-                        .map(NodeAddress::parse)
+                        .map(AddressParser::parse)
                         .toList();
     }
 
@@ -154,7 +155,7 @@ public final class Sentinels {
         return map;
     }
 
-    private record Answer(NodeAddress sentinel, ClusterMap map, String reason) {}
+    private record Answer(HostAndPort sentinel, ClusterMap map, String reason) {}
 
     /// The map of the sentinel that answered last time. If that sentinel does not answer, all sentinels are asked in
     /// parallel. If none of them answers, the nodes are asked.
@@ -215,7 +216,7 @@ public final class Sentinels {
         return credentials.tls() == null ? newest : withTlsPorts(newest);
     }
 
-    private Answer answer(NodeAddress sentinel) {
+    private Answer answer(HostAndPort sentinel) {
         try {
             return new Answer(sentinel, mapOf(sentinel), NO_CLUSTER);
         } catch (RuntimeException e) {
@@ -279,19 +280,19 @@ public final class Sentinels {
     ///
     /// @throws NoAnswerException if the sentinel does not answer
     /// @throws OperatorException if it refuses the login or the call
-    public ClusterMap mapOf(NodeAddress sentinel) {
+    public ClusterMap mapOf(HostAndPort sentinel) {
         try {
             var map = control(sentinel, readSeconds).getMap(GetMapRequest.getDefaultInstance());
             channels.remember(map.getNodesList());
             return credentials.tls() == null ? map : withTlsPorts(map);
         } catch (StatusRuntimeException e) {
-            var text = "sentinel " + sentinel + " " + RpcChannels.failure(e);
+            var text = "sentinel " + sentinel.display() + " " + RpcChannels.failure(e);
             throw PeerErrors.isDenied(e) ? new OperatorException(text) : new NoAnswerException(text);
         }
     }
 
     /// Which slots should move and what prevents a failover, according to one sentinel; empty if it does not answer.
-    public AdviceReply advice(NodeAddress sentinel) {
+    public AdviceReply advice(HostAndPort sentinel) {
         try {
             return control(sentinel, readSeconds).advise(AdviceRequest.getDefaultInstance());
         } catch (StatusRuntimeException silent) {
@@ -341,17 +342,17 @@ public final class Sentinels {
             try {
                 return request.apply(control(sentinel, seconds));
             } catch (StatusRuntimeException e) {
-                silent.add(sentinel + ": " + RpcChannels.reason(e));
+                silent.add(sentinel.display() + ": " + RpcChannels.reason(e));
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE && !PeerErrors.isDenied(e)) {
-                    throw new OperatorException("sentinel " + sentinel + " gave no result: " + RpcChannels.reason(e)
-                            + "; cluster-cli info shows whether anything was changed");
+                    throw new OperatorException("sentinel " + sentinel.display() + " gave no result: "
+                            + RpcChannels.reason(e) + "; cluster-cli info shows whether anything was changed");
                 }
             }
         }
         throw new OperatorException("no sentinel could be asked (" + String.join("; ", silent) + ")");
     }
 
-    private ControlBlockingStub control(NodeAddress address, long seconds) {
+    private ControlBlockingStub control(HostAndPort address, long seconds) {
         return ControlGrpc.newBlockingStub(channels.toSentinel(address)).withDeadlineAfter(seconds, TimeUnit.SECONDS);
     }
 }

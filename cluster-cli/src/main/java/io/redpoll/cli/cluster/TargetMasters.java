@@ -1,11 +1,11 @@
 package io.redpoll.cli.cluster;
 
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -16,20 +16,20 @@ import java.util.function.BiConsumer;
 
 /// The nodes that receive keys: the masters of a cluster, or a single node.
 public final class TargetMasters {
-    private final List<NodeAddress> nodes;
+    private final List<HostAndPort> nodes;
     private final boolean isCluster;
 
     /// For each slot the index of its master among the nodes.
     private final int[] bySlot = new int[HashSlot.COUNT];
 
-    private TargetMasters(Map<NodeAddress, BitSet> masters, boolean isCluster) {
+    private TargetMasters(Map<HostAndPort, BitSet> masters, boolean isCluster) {
         this.nodes = List.copyOf(masters.keySet());
         this.isCluster = isCluster;
         masters.forEach((node, slots) -> slots.stream().forEach(slot -> bySlot[slot] = nodes.indexOf(node)));
     }
 
     public static TargetMasters of(ClusterView cluster) {
-        var masters = new LinkedHashMap<NodeAddress, BitSet>();
+        var masters = new LinkedHashMap<HostAndPort, BitSet>();
         for (var shard : cluster.map().getShardsList()) {
             masters.put(cluster.address(shard.getMaster()), SlotRanges.of(shard.getSlotsList()));
         }
@@ -37,15 +37,15 @@ public final class TargetMasters {
     }
 
     /// The masters of a cluster, from [ClusterMasters].
-    public static TargetMasters of(Map<NodeAddress, BitSet> masters) {
+    public static TargetMasters of(Map<HostAndPort, BitSet> masters) {
         return new TargetMasters(masters, true);
     }
 
-    public static TargetMasters of(NodeAddress node) {
+    public static TargetMasters of(HostAndPort node) {
         return new TargetMasters(Map.of(node, new BitSet()), false);
     }
 
-    public List<NodeAddress> nodes() {
+    public List<HostAndPort> nodes() {
         return nodes;
     }
 

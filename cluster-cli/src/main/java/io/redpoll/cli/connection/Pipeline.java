@@ -2,6 +2,7 @@ package io.redpoll.cli.connection;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -29,7 +30,7 @@ public final class Pipeline implements AutoCloseable {
         client.timeoutMs(TIMEOUT_MS);
     }
 
-    public NodeAddress address() {
+    public HostAndPort address() {
         return client.address();
     }
 

@@ -3,6 +3,7 @@ package io.redpoll.cli.connection;
 import io.netty.handler.ssl.JdkSslContext;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,7 +20,6 @@ import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.DefaultJedisSocketFactory;
-import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -32,7 +32,7 @@ public final class RespClient implements AutoCloseable {
     /// The timeout for a reply grows by a second for each 10 MiB that were sent.
     private static final int BYTES_PER_SECOND_MIN = 10 << 20;
 
-    private final NodeAddress address;
+    private final HostAndPort address;
     private final SocketSource sockets;
     private final Connection connection;
     private int timeoutMs;
@@ -40,11 +40,11 @@ public final class RespClient implements AutoCloseable {
     /// Creates the socket for Jedis and keeps a reference to it, to stream large commands, which Jedis cannot send in
     /// parts.
     private static final class SocketSource extends DefaultJedisSocketFactory {
-        private final HostAndPort address;
+        private final redis.clients.jedis.HostAndPort address;
         private final @Nullable JdkSslContext tls;
         private @Nullable Socket socket;
 
-        SocketSource(HostAndPort address, JedisClientConfig config, @Nullable JdkSslContext tls) {
+        SocketSource(redis.clients.jedis.HostAndPort address, JedisClientConfig config, @Nullable JdkSslContext tls) {
             super(address, config);
             this.address = address;
             this.tls = tls;
@@ -76,12 +76,12 @@ public final class RespClient implements AutoCloseable {
 
     /// @throws NoAnswerException if there is no answer
     /// @throws OperatorException if the password is refused
-    public RespClient(NodeAddress address, Credentials credentials) {
+    public RespClient(HostAndPort address, Credentials credentials) {
         this(address, credentials, TIMEOUT_MS);
     }
 
     /// @param timeoutMs the timeout for connecting and for each reply
-    public RespClient(NodeAddress address, Credentials credentials, int timeoutMs) {
+    public RespClient(HostAndPort address, Credentials credentials, int timeoutMs) {
         this.address = address;
         this.timeoutMs = timeoutMs;
         var config = DefaultJedisClientConfig.builder()
@@ -92,7 +92,8 @@ public final class RespClient implements AutoCloseable {
         if (credentials.password() != null) {
             config.user(credentials.user()).password(credentials.password());
         }
-        sockets = new SocketSource(new HostAndPort(address.host(), address.port()), config.build(), credentials.tls());
+        sockets = new SocketSource(
+                new redis.clients.jedis.HostAndPort(address.host(), address.port()), config.build(), credentials.tls());
         try {
             connection = new Connection(sockets, config.build());
             connection.connect();
@@ -244,7 +245,7 @@ public final class RespClient implements AutoCloseable {
         connection.setSoTimeout(ms);
     }
 
-    public NodeAddress address() {
+    public HostAndPort address() {
         return address;
     }
 
@@ -279,8 +280,8 @@ public final class RespClient implements AutoCloseable {
         }
         String reason = String.valueOf(root.getMessage());
         return root instanceof JedisDataException
-                ? new OperatorException(address + ": " + reason)
-                : new NoAnswerException(address + " does not answer: " + reason.toLowerCase(Locale.ROOT));
+                ? new OperatorException(address.display() + ": " + reason)
+                : new NoAnswerException(address.display() + " does not answer: " + reason.toLowerCase(Locale.ROOT));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.redpoll.cli.connection;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.peer.PeerLogin;
@@ -12,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// gRPC channels to nodes and sentinels, opened at first use and kept until the tool ends. Safe for any thread.
 public final class RpcChannels implements AutoCloseable {
-    private record Endpoint(NodeAddress address, PeerLogin login) {}
+    private record Endpoint(HostAndPort address, PeerLogin login) {}
 
     private final PeerChannels peers;
     private final PeerLogin sentinelLogin;
@@ -20,7 +21,7 @@ public final class RpcChannels implements AutoCloseable {
     private final Map<Endpoint, ManagedChannel> open = new ConcurrentHashMap<>();
 
     /// The address of each known node for this tool, by the address that a sentinel inside that node would have.
-    private final Map<NodeAddress, NodeAddress> nodes = new ConcurrentHashMap<>();
+    private final Map<HostAndPort, HostAndPort> nodes = new ConcurrentHashMap<>();
 
     /// @throws OperatorException if the options contradict each other, or a file cannot be read
     public RpcChannels(Credentials credentials) {
@@ -31,12 +32,12 @@ public final class RpcChannels implements AutoCloseable {
     }
 
     /// The channel to a node.
-    public ManagedChannel to(NodeAddress node) {
+    public ManagedChannel to(HostAndPort node) {
         return to(new Endpoint(node, peers.login()));
     }
 
     /// The channel to a sentinel. Unless it is inside a [known node][#remember(List)], it is taken to be a process.
-    public ManagedChannel toSentinel(NodeAddress sentinel) {
+    public ManagedChannel toSentinel(HostAndPort sentinel) {
         var node = nodes.get(sentinel);
         return node == null ? to(new Endpoint(sentinel, sentinelLogin)) : to(node);
     }
@@ -52,7 +53,7 @@ public final class RpcChannels implements AutoCloseable {
     /// Notes nodes, because a sentinel inside one has the node's users, and may announce another of its ports than the
     /// one that this tool uses.
     public void remember(List<NodeEntry> known) {
-        known.forEach(node -> nodes.put(new NodeAddress(node.getHost(), node.getPeerPort()), address(node)));
+        known.forEach(node -> nodes.put(new HostAndPort(node.getHost(), node.getPeerPort()), address(node)));
     }
 
     /// What has happened at a process, to follow its name: that it refuses or does not answer, and why.
@@ -73,8 +74,8 @@ public final class RpcChannels implements AutoCloseable {
     }
 
     /// The address at which this tool reaches a node: its TLS port if the tool uses TLS.
-    public NodeAddress address(NodeEntry node) {
-        return new NodeAddress(
+    public HostAndPort address(NodeEntry node) {
+        return new HostAndPort(
                 node.getHost(), isEncrypted && node.getTlsPort() != 0 ? node.getTlsPort() : node.getPort());
     }
 

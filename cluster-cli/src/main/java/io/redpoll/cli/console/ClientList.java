@@ -1,11 +1,11 @@
 package io.redpoll.cli.console;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.Parallel;
 import io.redpoll.cli.terminal.Pause;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -30,8 +30,8 @@ final class ClientList {
     ///
     /// @param atNs the time of the reading, by `System.nanoTime()`
     /// @param connections the fields of each connection, by its id
-    record Reading(NodeAddress node, long atNs, Map<String, Map<String, String>> connections) {
-        static Reading of(NodeAddress node, long atNs, String reply) {
+    record Reading(HostAndPort node, long atNs, Map<String, Map<String, String>> connections) {
+        static Reading of(HostAndPort node, long atNs, String reply) {
             var connections = new HashMap<String, Map<String, String>>();
             reply.lines().forEach(line -> {
                 var fields = fields(line);
@@ -64,7 +64,7 @@ final class ClientList {
 
     /// The sums of all connections with the same host, name and user. Rates are per second.
     private static final class Row {
-        final HashSet<NodeAddress> nodes = new HashSet<>();
+        final HashSet<HostAndPort> nodes = new HashSet<>();
         int connections;
         double commands;
         double bytesIn;
@@ -75,7 +75,7 @@ final class ClientList {
         String address = "";
         String lastCommand = "";
 
-        void add(NodeAddress node, Map<String, String> before, Map<String, String> now, double seconds) {
+        void add(HostAndPort node, Map<String, String> before, Map<String, String> now, double seconds) {
             nodes.add(node);
             connections++;
             commands += (number(now, "tot-cmds") - number(before, "tot-cmds")) / seconds;
@@ -99,7 +99,7 @@ final class ClientList {
         var view = session.monitor.view();
         var answering = view.map().getNodesList().stream()
                 .filter(node -> view.status(node.getId()) != null)
-                .map(NodeAddress::of)
+                .map(HostAndPort::of)
                 .toList();
         var before = Parallel.ask(answering, this::read);
         Pause.of(WATCHED);
@@ -107,7 +107,7 @@ final class ClientList {
     }
 
     /// Reads a node's connections. The reading is empty if the node does not answer.
-    private Reading read(NodeAddress node) {
+    private Reading read(HostAndPort node) {
         try (var resp = new RespClient(node, session.credentials)) {
             var reply = Replies.require(resp.call(List.of("CLIENT", "LIST")));
             return Reading.of(node, System.nanoTime(), reply);
@@ -142,9 +142,7 @@ final class ClientList {
                     .put("user", who.user)
                     .put(
                             "node",
-                            row.nodes.size() == 1
-                                    ? row.nodes.iterator().next().toString()
-                                    : row.nodes.size() + " nodes")
+                            row.nodes.size() == 1 ? row.nodes.iterator().next().display() : row.nodes.size() + " nodes")
                     .put("connections", row.connections)
                     .put("commands", row.commands)
                     .put("bytesIn", row.bytesIn)

@@ -4,11 +4,11 @@ import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ClusterMap;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,17 +29,17 @@ final class ClusterAccess {
     private static final long SILENT_SECONDS = 2;
 
     private final ClusterOptions options;
-    private final @Nullable NodeAddress seed;
+    private final @Nullable HostAndPort seed;
 
     /// The nodes of the latest map; empty if no map was read yet. Nodes that answered are listed first.
-    private volatile List<NodeAddress> nodes = List.of();
+    private volatile List<HostAndPort> nodes = List.of();
 
     /// The latest map, with which the nodes are found if no sentinel answers.
     private volatile ClusterMap map = ClusterMap.getDefaultInstance();
 
     private volatile @Nullable Sentinels sentinels;
 
-    ClusterAccess(ClusterOptions options, @Nullable NodeAddress seed) {
+    ClusterAccess(ClusterOptions options, @Nullable HostAndPort seed) {
         this.options = options;
         this.seed = seed;
     }
@@ -56,11 +56,11 @@ final class ClusterAccess {
     }
 
     void observe(ClusterView view) {
-        var ordered = new ArrayList<NodeAddress>();
+        var ordered = new ArrayList<HostAndPort>();
         for (boolean isAnswering : new boolean[] {true, false}) {
             view.map().getNodesList().stream()
                     .filter(node -> (view.status(node.getId()) != null) == isAnswering)
-                    .map(NodeAddress::of)
+                    .map(HostAndPort::of)
                     .forEach(ordered::add);
         }
         nodes = List.copyOf(ordered);

@@ -1,12 +1,12 @@
 package io.redpoll.cli.console;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigWords;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
@@ -48,8 +48,8 @@ final class CommandLine {
         var chosen = body.path("node").asString("");
         var node = chosen.isEmpty()
                 ? nodeOfKey(words)
-                : NodeAddress.of(session.monitor.view().find(chosen));
-        var result = Json.object().put("node", node.toString());
+                : HostAndPort.of(session.monitor.view().find(chosen));
+        var result = Json.object().put("node", node.display());
         var warning = rules.warning();
         return warning == null || body.path("confirmed").asBoolean(false)
                 ? send(node, rules.name(), words, result)
@@ -89,7 +89,7 @@ final class CommandLine {
         return new CommandRules(Replies.shown(info.getFirst()), flags);
     }
 
-    private NodeAddress nodeOfKey(List<byte[]> words) {
+    private HostAndPort nodeOfKey(List<byte[]> words) {
         var question = new ArrayList<Object>(List.of("GETKEYS"));
         question.addAll(words);
         List<?> keys;
@@ -106,7 +106,7 @@ final class CommandLine {
         return keys.isEmpty() ? Nodes.anyMaster(view) : Nodes.masterOf(view, (byte[]) keys.getFirst());
     }
 
-    private JsonNode send(NodeAddress node, String command, List<byte[]> words, ObjectNode result) {
+    private JsonNode send(HostAndPort node, String command, List<byte[]> words, ObjectNode result) {
         try (var resp = new RespClient(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
             resp.call(List.of("READONLY")); // so that a replica serves reads
             var reader =
@@ -118,9 +118,9 @@ final class CommandLine {
         } catch (SocketTimeoutException e) {
             throw new OperatorException(
                     "no reply from %s within %d s. A command that waits for data is cancelled; any other may still be running"
-                            .formatted(node, TIMEOUT_SECONDS));
+                            .formatted(node.display(), TIMEOUT_SECONDS));
         } catch (IOException e) {
-            throw new OperatorException("no reply from %s: %s".formatted(node, e.getMessage()));
+            throw new OperatorException("no reply from %s: %s".formatted(node.display(), e.getMessage()));
         }
     }
 }

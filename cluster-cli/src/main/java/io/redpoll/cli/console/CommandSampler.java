@@ -1,12 +1,12 @@
 package io.redpoll.cli.console;
 
 import io.redpoll.cli.activity.SilentNodes;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -37,7 +37,7 @@ final class CommandSampler {
 
     private final Session session;
     private final BlockingQueue<JsonNode> unsent = new ArrayBlockingQueue<>(2 * PER_SECOND_MAX);
-    private final Set<NodeAddress> silent = ConcurrentHashMap.newKeySet();
+    private final Set<HostAndPort> silent = ConcurrentHashMap.newKeySet();
     private volatile boolean isSampled;
 
     CommandSampler(Session session) {
@@ -76,7 +76,7 @@ final class CommandSampler {
         events.sendOrCancel(event);
     }
 
-    private boolean watch(NodeAddress node, int perSecond, long endNs) throws InterruptedException {
+    private boolean watch(HostAndPort node, int perSecond, long endNs) throws InterruptedException {
         try {
             while (System.nanoTime() - endNs < 0) {
                 Thread.sleep(readSample(node, perSecond, endNs));
@@ -89,7 +89,7 @@ final class CommandSampler {
     }
 
     /// Reads commands until there are enough for one second. Returns the rest of that second.
-    private Duration readSample(NodeAddress node, int perSecond, long endNs) throws IOException {
+    private Duration readSample(HostAndPort node, int perSecond, long endNs) throws IOException {
         try (var resp = new RespClient(node, session.credentials)) {
             var socket = resp.handOver(List.of("MONITOR"));
             socket.setSoTimeout(READ_TIMEOUT_MS);
@@ -111,7 +111,7 @@ final class CommandSampler {
     }
 
     /// Returns whether a command has arrived.
-    private boolean readCommand(NodeAddress node, BoundedReply replies) throws IOException {
+    private boolean readCommand(HostAndPort node, BoundedReply replies) throws IOException {
         try {
             if (!(replies.read() instanceof BoundedReply.Status status)) {
                 throw new IOException("MONITOR has sent something other than a command");
@@ -123,7 +123,7 @@ final class CommandSampler {
             return line.matches()
                     && unsent.offer(Json.object()
                             .put("time", Double.parseDouble(line.group(1)))
-                            .put("node", node.toString())
+                            .put("node", node.display())
                             .put("client", line.group(2))
                             .put("command", line.group(3) + (replies.isCut() ? "…" : "")));
         } catch (SocketTimeoutException idle) {

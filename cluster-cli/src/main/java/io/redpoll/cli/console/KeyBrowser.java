@@ -133,7 +133,7 @@ final class KeyBrowser {
         var key = KeyName.ofId(id);
         try (var resp = new RespClient(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = summary(resp, key);
-            root.put("node", resp.address().toString());
+            root.put("node", resp.address().display());
             switch (root.get("type").asString()) {
                 case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
                 case "none" -> throw new OperatorException("the key does not exist any more");

@@ -4,12 +4,12 @@ import static io.redpoll.cli.console.Replies.list;
 import static io.redpoll.cli.console.Replies.shown;
 
 import io.redpoll.cli.activity.SilentNodes;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ final class NodeReports {
     }
 
     /// Uses another connection, because there may be millions of channels, and the rest of the reply is not read.
-    private static List<?> channels(Session session, NodeAddress node, String subcommand) {
+    private static List<?> channels(Session session, HostAndPort node, String subcommand) {
         try (var resp = new RespClient(node, session.credentials)) {
             var socket = resp.handOver(List.of("PUBSUB", subcommand));
             var reply = new BoundedReply(socket.getInputStream(), CHANNELS_BYTES_MAX).read();
@@ -71,7 +71,7 @@ final class NodeReports {
             }
             return list(reply);
         } catch (IOException e) {
-            throw new NoAnswerException(node + " does not answer: " + e.getMessage());
+            throw new NoAnswerException(node.display() + " does not answer: " + e.getMessage());
         }
     }
 
@@ -99,7 +99,7 @@ final class NodeReports {
         var reply =
                 resp.call(List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(SLOTS_MAX)));
         if (reply instanceof String refusal && refusal.contains("sort metric")) {
-            throw new OperatorException(resp.address()
+            throw new OperatorException(resp.address().display()
                     + " counts only the keys of its slots. To measure their load, run CONFIG SET"
                     + " cluster-slot-stats-enabled yes on every node");
         }
@@ -125,13 +125,13 @@ final class NodeReports {
             int rowsMax,
             Function<RespClient, List<ObjectNode>> report) {
         var view = session.monitor.view();
-        var silent = ConcurrentHashMap.<NodeAddress>newKeySet();
+        var silent = ConcurrentHashMap.<HostAndPort>newKeySet();
         var reports = Parallel.ask(nodes, id -> {
             var node = view.address(id);
             if (view.status(id) != null) {
                 try (var resp = new RespClient(node, session.credentials)) {
                     return report.apply(resp).stream()
-                            .map(row -> row.put("node", node.toString()))
+                            .map(row -> row.put("node", node.display()))
                             .toList();
                 } catch (NoAnswerException e) {
                     // The result names this node as silent.

@@ -1,8 +1,8 @@
 package io.redpoll.cli.console;
 
 import io.redpoll.cli.cluster.ClusterView;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;
 import java.util.List;
@@ -21,7 +21,7 @@ final class Nodes {
     }
 
     /// The first master that answers.
-    static NodeAddress anyMaster(ClusterView view) {
+    static HostAndPort anyMaster(ClusterView view) {
         return masters(view).stream()
                 .filter(id -> view.status(id) != null)
                 .findFirst()
@@ -29,7 +29,7 @@ final class Nodes {
                 .orElseThrow(() -> new OperatorException("no master answers"));
     }
 
-    static NodeAddress masterOf(ClusterView view, byte[] key) {
+    static HostAndPort masterOf(ClusterView view, byte[] key) {
         return view.address(masterIdOf(view, key));
     }
 

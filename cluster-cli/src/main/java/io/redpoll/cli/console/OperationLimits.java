@@ -1,8 +1,9 @@
 package io.redpoll.cli.console;
 
 import io.redpoll.cli.cluster.ClusterView;
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -44,11 +45,11 @@ final class OperationLimits {
 
     /// The address of a node that a user wants to add. Its host must be trusted, because the node receives the cluster
     /// secret.
-    NodeAddress newNode(String text, ClusterView view) {
-        if (!NodeAddress.isAddress(text)) {
+    HostAndPort newNode(String text, ClusterView view) {
+        if (!AddressParser.isAddress(text)) {
             throw new OperatorException("'" + text + "' is not HOST:PORT");
         }
-        var address = NodeAddress.parse(text);
+        var address = AddressParser.parse(text);
         var known = view.map().getNodesList().stream().flatMap(node -> Stream.of(node.getHost(), node.getHostname()));
         if (address.host().isEmpty()
                 || Stream.concat(known, newHosts.stream()).noneMatch(address.host()::equalsIgnoreCase)) {

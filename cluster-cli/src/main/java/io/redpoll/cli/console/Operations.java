@@ -2,7 +2,6 @@ package io.redpoll.cli.console;
 
 import io.redpoll.cli.backup.BackupCommand;
 import io.redpoll.cli.cluster.ClusterOptions;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.membership.AddCommand;
@@ -13,6 +12,7 @@ import io.redpoll.cli.slots.RebalanceCommand.Measure;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
 import java.time.Duration;
@@ -129,11 +129,11 @@ final class Operations {
         var view = session.monitor.view();
         view.map().getNodesList().stream()
                 .filter(node -> !node.getFailing())
-                .forEach(node -> requirePermissions(session, NodeAddress.of(node), commands));
+                .forEach(node -> requirePermissions(session, HostAndPort.of(node), commands));
     }
 
     /// Each node may have its own rules for a user.
-    private static void requirePermissions(Session session, NodeAddress node, List<String> commands) {
+    private static void requirePermissions(Session session, HostAndPort node, List<String> commands) {
         try (var resp = new RespClient(node, session.credentials)) {
             for (var command : commands) {
                 var words = new ArrayList<>(List.of("ACL", "DRYRUN", session.user));

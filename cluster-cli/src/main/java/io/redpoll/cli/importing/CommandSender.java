@@ -171,7 +171,7 @@ final class CommandSender {
 
     private static List<Integer> databasesInUse(Pipeline master) {
         if (!(master.ask(words("INFO", "keyspace")) instanceof byte[] info)) {
-            throw new OperatorException(master.address() + " does not list its databases");
+            throw new OperatorException(master.address().display() + " does not list its databases");
         }
         return DATABASE.matcher(new String(info, StandardCharsets.US_ASCII))
                 .results()
@@ -188,7 +188,7 @@ final class CommandSender {
                     && reply.size() == 2
                     && reply.get(0) instanceof byte[] next
                     && reply.get(1) instanceof List<?> keys)) {
-                throw new OperatorException(master.address() + " does not list its keys");
+                throw new OperatorException(master.address().display() + " does not list its keys");
             }
             cursor = next;
             for (var each : keys) {

@@ -88,7 +88,8 @@ final class CrossSlotCommand {
     private static @Nullable Object ask(Pipeline node, byte[][] words) {
         var reply = node.ask(words);
         if (reply instanceof String error) {
-            throw new OperatorException(node.address() + " refused " + new String(words[0], US_ASCII) + ": " + error);
+            throw new OperatorException(
+                    node.address().display() + " refused " + new String(words[0], US_ASCII) + ": " + error);
         }
         return reply;
     }

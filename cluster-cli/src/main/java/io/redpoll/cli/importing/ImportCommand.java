@@ -4,7 +4,6 @@ import io.redpoll.cli.cluster.ClusterMasters;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.TargetMasters;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Cleanup;
 import io.redpoll.cli.terminal.Json;
@@ -13,6 +12,7 @@ import io.redpoll.cli.terminal.Tasks;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.node.Signals;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -95,7 +95,7 @@ public final class ImportCommand implements Callable<Integer> {
             arity = "0..1",
             paramLabel = "HOST:PORT",
             description = "The target: a node, or any node of a cluster (default: " + ClusterOptions.USUAL_NODE + ").")
-    private @Nullable NodeAddress seed;
+    private @Nullable HostAndPort seed;
 
     @Option(names = "--json", description = "Write JSON instead of text.")
     private boolean isJson;
@@ -136,7 +136,7 @@ public final class ImportCommand implements Callable<Integer> {
                 return TargetMasters.of(ClusterMasters.of(node));
             }
             if (!"master".equals(Sources.info(node, "replication", "role"))) {
-                throw new OperatorException(asked + " is a replica: name its master");
+                throw new OperatorException(asked.display() + " is a replica: name its master");
             }
             return TargetMasters.of(asked);
         }
@@ -146,7 +146,7 @@ public final class ImportCommand implements Callable<Integer> {
         long there = 0;
         for (var node : target.nodes()) {
             if (sources.masters().containsKey(node)) {
-                throw new OperatorException(node + " is both the source and the target");
+                throw new OperatorException(node.display() + " is both the source and the target");
             }
             try (var client = new RespClient(node, credentials)) {
                 there += String.valueOf(client.call(List.of("INFO", "keyspace")))
@@ -288,7 +288,7 @@ public final class ImportCommand implements Callable<Integer> {
     private static final class Snapshots implements AutoCloseable {
         private final List<SourceLink> links = new ArrayList<>();
 
-        Snapshots(List<NodeAddress> servers, Credentials credentials, Path directory) {
+        Snapshots(List<HostAndPort> servers, Credentials credentials, Path directory) {
             try {
                 for (var server : servers) {
                     var link = new SourceLink(server, credentials, own(directory));

@@ -2,10 +2,10 @@ package io.redpoll.cli.importing;
 
 import io.redpoll.cli.cluster.TargetMasters;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.List;
 
 /// Makes the nodes of the target keep expired keys while commands of the source are applied.
@@ -33,11 +33,11 @@ final class ImportMode implements AutoCloseable {
         connections.forEach(connection -> connection.send(Pipeline.words("CLIENT", "IMPORT-SOURCE", "ON")));
     }
 
-    private void set(NodeAddress node, String value) {
+    private void set(HostAndPort node, String value) {
         try (var client = new RespClient(node, credentials)) {
             var reply = client.call(List.of("CONFIG", "SET", "import-mode", value));
             if (!"OK".equals(reply)) {
-                throw new OperatorException(node + " refused CONFIG SET import-mode: " + reply);
+                throw new OperatorException(node.display() + " refused CONFIG SET import-mode: " + reply);
             }
         }
     }

@@ -2,7 +2,8 @@ package io.redpoll.cli.importing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.AddressParser;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.net.URLDecoder;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.TypeConversionException;
@@ -13,7 +14,7 @@ import picocli.CommandLine.TypeConversionException;
 /// @param masterName the name of the master, if the server is a sentinel; may be empty if the sentinel monitors only
 ///     one master
 public record SourceAddress(
-        NodeAddress address,
+        HostAndPort address,
         @Nullable String user,
         @Nullable String password,
         boolean isEncrypted,
@@ -46,7 +47,7 @@ public record SourceAddress(
         var host = rest.substring(at + 1);
         boolean hasPort = host.lastIndexOf(':') > host.lastIndexOf(']');
         return new SourceAddress(
-                NodeAddress.parse(hasPort ? host : host + ":" + PORT),
+                AddressParser.parse(hasPort ? host : host + ":" + PORT),
                 user == null || user.isEmpty() ? null : user,
                 password,
                 isEncrypted,

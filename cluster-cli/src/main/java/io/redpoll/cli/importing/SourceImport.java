@@ -74,7 +74,8 @@ final class SourceImport implements AutoCloseable {
             file.read(new Part(sender, part));
             sender.flush();
         } catch (IOException e) {
-            throw new OperatorException("cannot read the RDB file of " + link.master() + ": " + e.getMessage());
+            throw new OperatorException(
+                    "cannot read the RDB file of " + link.master().display() + ": " + e.getMessage());
         }
     }
 

@@ -3,10 +3,10 @@ package io.redpoll.cli.importing;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Pause;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.resp.SnapshotTransfer;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -37,7 +37,7 @@ final class SourceLink implements AutoCloseable {
     /// enough.
     private static final String VALKEY_VERSION = "9.0.0";
 
-    private final NodeAddress master;
+    private final HostAndPort master;
     private final Credentials credentials;
     private final Path snapshot;
     private final StreamSpool commands;
@@ -58,18 +58,22 @@ final class SourceLink implements AutoCloseable {
     private long begin;
 
     /// @param directory the directory for the received data; may be removed after [#close()]
-    SourceLink(NodeAddress master, Credentials credentials, Path directory) {
+    SourceLink(HostAndPort master, Credentials credentials, Path directory) {
         this.master = master;
         this.credentials = credentials;
         this.snapshot = directory.resolve("snapshot.rdb");
         this.commands = new StreamSpool(directory);
-        this.receiving =
-                Thread.ofPlatform().daemon().name("commands of " + master).unstarted(this::receiveCommands);
-        this.acknowledging =
-                Thread.ofPlatform().daemon().name("replica of " + master).unstarted(this::acknowledge);
+        this.receiving = Thread.ofPlatform()
+                .daemon()
+                .name("commands of " + master.display())
+                .unstarted(this::receiveCommands);
+        this.acknowledging = Thread.ofPlatform()
+                .daemon()
+                .name("replica of " + master.display())
+                .unstarted(this::acknowledge);
     }
 
-    NodeAddress master() {
+    HostAndPort master() {
         return master;
     }
 
@@ -88,7 +92,7 @@ final class SourceLink implements AutoCloseable {
         try (var asked = new RespClient(master, credentials)) {
             var offset = Sources.info(asked, "replication", "master_repl_offset");
             if (offset == null || !offset.matches("[0-9]{1,18}")) {
-                throw new OperatorException(master + " does not tell its replication offset");
+                throw new OperatorException(master.display() + " does not tell its replication offset");
             }
             return Long.parseLong(offset);
         }
@@ -248,7 +252,7 @@ final class SourceLink implements AutoCloseable {
     private OperatorException failed(Exception e) {
         return e instanceof OperatorException known
                 ? known
-                : new OperatorException("cannot replicate from " + master + ": " + e.getMessage());
+                : new OperatorException("cannot replicate from " + master.display() + ": " + e.getMessage());
     }
 
     private void closeClient() {

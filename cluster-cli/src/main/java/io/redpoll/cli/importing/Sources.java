@@ -1,11 +1,12 @@
 package io.redpoll.cli.importing;
 
 import io.redpoll.cli.cluster.ClusterMasters;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param masters the slots of each master, including slots that are moving to it key by key; all slots if the source
 ///     is not a cluster. If a master has keys of other slots, they are old or incomplete copies.
-record Sources(Map<NodeAddress, BitSet> masters, boolean isCluster) {
+record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
     /// A slot in CLUSTER NODES whose keys are moving to the node that replies.
     private static final Pattern ARRIVING = Pattern.compile("\\[(\\d{1,5})-<-");
 
@@ -61,20 +62,20 @@ record Sources(Map<NodeAddress, BitSet> masters, boolean isCluster) {
         }
     }
 
-    private static Sources only(NodeAddress master) {
+    private static Sources only(HostAndPort master) {
         var all = new BitSet(HashSlot.COUNT);
         all.set(0, HashSlot.COUNT);
         return new Sources(Map.of(master, all), false);
     }
 
     /// The address of the asked server or, if it is a replica, of its master, so that the latest writes are not missed.
-    private static NodeAddress master(RespClient asked) {
+    private static HostAndPort master(RespClient asked) {
         var host = info(asked, "replication", "master_host");
         var port = info(asked, "replication", "master_port");
-        return host == null || port == null ? asked.address() : NodeAddress.parse(host + ":" + port);
+        return host == null || port == null ? asked.address() : AddressParser.parse(host + ":" + port);
     }
 
-    private static NodeAddress watched(RespClient sentinel, SourceAddress source) {
+    private static HostAndPort watched(RespClient sentinel, SourceAddress source) {
         var names = new ArrayList<String>();
         if (sentinel.call(List.of("SENTINEL", "MASTERS")) instanceof List<?> masters) {
             for (var master : masters) {
@@ -90,16 +91,17 @@ record Sources(Map<NodeAddress, BitSet> masters, boolean isCluster) {
         if (!names.contains(name)) {
             throw new OperatorException("the sentinel %s watches %s: name one of them, as in redis://%s/%s"
                     .formatted(
-                            source.address(),
+                            source.address().display(),
                             names.isEmpty() ? "no master" : String.join(", ", names),
-                            source.address(),
+                            source.address().display(),
                             names.isEmpty() ? "NAME" : names.getFirst()));
         }
         if (sentinel.call(List.of("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name)) instanceof List<?> address
                 && address.size() == 2) {
-            return NodeAddress.parse(address.get(0) + ":" + address.get(1));
+            return AddressParser.parse(address.get(0) + ":" + address.get(1));
         }
-        throw new OperatorException("the sentinel " + source.address() + " does not know where " + name + " is");
+        throw new OperatorException(
+                "the sentinel " + source.address().display() + " does not know where " + name + " is");
     }
 
     /// A line of INFO; null if the server has no such line.

@@ -3,11 +3,11 @@ package io.redpoll.cli.membership;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterReadyWaiter;
 import io.redpoll.cli.cluster.ClusterView;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +35,7 @@ public final class AddCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "HOST:PORT", description = "The node, running with cluster-enabled yes.")
     @SuppressWarnings("NullAway.Init") // set by picocli
-    private NodeAddress address;
+    private HostAndPort address;
 
     @Option(
             names = "--replica-of",
@@ -48,7 +48,7 @@ public final class AddCommand implements Callable<Integer> {
             paramLabel = "HOST:PORT",
             description = "A node of the cluster, if the new one knows no sentinels (default: "
                     + ClusterOptions.USUAL_NODE + ").")
-    private @Nullable NodeAddress to;
+    private @Nullable HostAndPort to;
 
     @Option(names = "--dry-run", description = "Check the node, show the plan and change nothing.")
     private boolean isDryRun;
@@ -67,7 +67,7 @@ public final class AddCommand implements Callable<Integer> {
     public AddCommand(
             Terminal terminal,
             ClusterOptions options,
-            NodeAddress address,
+            HostAndPort address,
             @Nullable String replicaOf,
             boolean isDryRun) {
         this(terminal);
@@ -101,12 +101,13 @@ public final class AddCommand implements Callable<Integer> {
         if (options.isJson()) {
             Json.print(terminal, Json.object().put("id", id).put("role", master == null ? "master" : "replica"));
         } else if (master == null) {
-            terminal.line(address + " becomes the master of a new shard. It has no slots until you rebalance.");
+            terminal.line(
+                    address.display() + " becomes the master of a new shard. It has no slots until you rebalance.");
         } else {
             terminal.line("%s becomes a replica of %s in %s, and copies its data."
                     .formatted(
-                            address,
-                            view.address(master),
+                            address.display(),
+                            view.address(master).display(),
                             view.requireShardOf(master).getName()));
         }
     }
@@ -124,12 +125,13 @@ public final class AddCommand implements Callable<Integer> {
             terminal.line("%s %s is %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            address,
+                            address.display(),
                             isMaster
                                     ? "the master of " + name
                                             + (hasSlots ? "" : ", without slots: cluster-cli rebalance gives it some")
-                                    : "a replica of " + view.address(shard == null ? "" : shard.getMaster()) + " in "
-                                            + name));
+                                    : "a replica of "
+                                            + view.address(shard == null ? "" : shard.getMaster())
+                                                    .display() + " in " + name));
         }
     }
 }

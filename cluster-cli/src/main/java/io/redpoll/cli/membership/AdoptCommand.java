@@ -5,12 +5,12 @@ import io.grpc.StatusRuntimeException;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Approval;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.AdoptMap;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.Proposal;
@@ -78,12 +78,12 @@ public final class AdoptCommand implements Callable<Integer> {
     }
 
     /// The newest map of a node and of all nodes in its map.
-    private ClusterMap newest(NodeAddress node, RpcChannels channels) {
+    private ClusterMap newest(HostAndPort node, RpcChannels channels) {
         var maps = new ArrayList<ClusterMap>();
         try {
             maps.add(ClusterView.await(ask(node, channels)).getMap());
         } catch (StatusRuntimeException e) {
-            throw new OperatorException("node " + node + " " + RpcChannels.failure(e));
+            throw new OperatorException("node " + node.display() + " " + RpcChannels.failure(e));
         }
         var asked = maps.getFirst().getNodesList().stream()
                 .map(other -> ask(channels.address(other), channels))
@@ -99,12 +99,13 @@ public final class AdoptCommand implements Callable<Integer> {
                 .max(Comparator.comparingLong(ClusterMap::getVersion))
                 .orElseThrow();
         if (newest.getNodesCount() == 0) {
-            throw new OperatorException("node " + node + " has no cluster map; name another node of the cluster");
+            throw new OperatorException(
+                    "node " + node.display() + " has no cluster map; name another node of the cluster");
         }
         return newest;
     }
 
-    private static ListenableFuture<StatusReply> ask(NodeAddress address, RpcChannels channels) {
+    private static ListenableFuture<StatusReply> ask(HostAndPort address, RpcChannels channels) {
         return ShardGrpc.newFutureStub(channels.to(address))
                 .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.newBuilder().setWithMap(true).build());

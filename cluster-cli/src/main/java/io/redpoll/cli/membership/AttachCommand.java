@@ -3,10 +3,10 @@ package io.redpoll.cli.membership;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterReadyWaiter;
 import io.redpoll.cli.cluster.Sentinels;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.GroupPeer;
 import java.util.ArrayList;
@@ -40,13 +40,13 @@ public final class AttachCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "HOST:PORT",
             description = "The sentinel processes, three or more.")
-    private List<NodeAddress> addresses = List.of();
+    private List<HostAndPort> addresses = List.of();
 
     @Option(
             names = "--to",
             paramLabel = "HOST:PORT",
             description = "A node of the cluster (default: " + ClusterOptions.USUAL_NODE + ").")
-    private @Nullable NodeAddress to;
+    private @Nullable HostAndPort to;
 
     @Mixin
     private ClusterReadyWaiter serving = new ClusterReadyWaiter();
@@ -88,14 +88,14 @@ public final class AttachCommand implements Callable<Integer> {
     /// Adds those sentinel processes that are not members yet to the group.
     ///
     /// @return for each process, the address at which the other sentinels reach it
-    private static SequencedMap<NodeAddress, NodeAddress> attach(
-            List<NodeAddress> wanted,
+    private static SequencedMap<HostAndPort, HostAndPort> attach(
+            List<HostAndPort> wanted,
             List<GroupPeer> members,
             SentinelGroup group,
             Supplier<ClusterMap> map,
             AttachmentReport report) {
-        var known = new LinkedHashMap<NodeAddress, NodeAddress>();
-        var outside = new ArrayList<NodeAddress>();
+        var known = new LinkedHashMap<HostAndPort, HostAndPort>();
+        var outside = new ArrayList<HostAndPort>();
         for (var sentinel : wanted) {
             var reply = group.ask(sentinel);
             if (reply != null && members.contains(reply.getSelf())) {
@@ -110,17 +110,18 @@ public final class AttachCommand implements Callable<Integer> {
         // their former leader would send its log to the same address.
         var others = new ArrayList<>(members);
         for (var sentinel : outside) {
-            report.progress("sentinel " + sentinel + " leaves its former group");
+            report.progress("sentinel " + sentinel.display() + " leaves its former group");
             var reply = group.release(sentinel, members);
             if (!reply.getRefusal().isEmpty()) {
-                throw new OperatorException("sentinel " + sentinel + " cannot be attached: " + reply.getRefusal());
+                throw new OperatorException(
+                        "sentinel " + sentinel.display() + " cannot be attached: " + reply.getRefusal());
             }
             var address = SentinelGroup.address(reply.getSelf());
             known.put(sentinel, address);
             others.add(SentinelGroup.peer(address));
         }
         for (var sentinel : outside) {
-            report.progress("sentinel " + sentinel + " enters the group of the cluster");
+            report.progress("sentinel " + sentinel.display() + " enters the group of the cluster");
             group.enter(sentinel, others);
             if (members.size() > 1) { // a group of one member must get two new members at once
                 group.awaitMembers(List.of(Objects.requireNonNull(known.get(sentinel))), map);
@@ -130,7 +131,7 @@ public final class AttachCommand implements Callable<Integer> {
         return known;
     }
 
-    private static void requireWholeGroups(List<NodeAddress> outside, SentinelGroup group) {
+    private static void requireWholeGroups(List<HostAndPort> outside, SentinelGroup group) {
         var ids = new ArrayList<String>();
         var peers = new ArrayList<GroupPeer>();
         for (var sentinel : outside) {
@@ -142,8 +143,9 @@ public final class AttachCommand implements Callable<Integer> {
         }
         for (var peer : peers) {
             if (!ids.contains(peer.getId())) {
-                throw new OperatorException("sentinel " + SentinelGroup.address(peer)
-                        + " is in a group with some of these: name it, too, or stop all and remove their directories");
+                throw new OperatorException(
+                        "sentinel " + SentinelGroup.address(peer).display()
+                                + " is in a group with some of these: name it, too, or stop all and remove their directories");
             }
         }
     }

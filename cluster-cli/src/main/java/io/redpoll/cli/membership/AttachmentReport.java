@@ -1,11 +1,11 @@
 package io.redpoll.cli.membership;
 
 import io.redpoll.cli.cluster.ClusterOptions;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.cli.terminal.TextTable;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +14,7 @@ import java.util.Map;
 final class AttachmentReport {
     private final Terminal terminal;
     private final ClusterOptions options;
-    private final Map<NodeAddress, String> rows = new LinkedHashMap<>();
+    private final Map<HostAndPort, String> rows = new LinkedHashMap<>();
 
     AttachmentReport(Terminal terminal, ClusterOptions options) {
         this.terminal = terminal;
@@ -25,19 +25,19 @@ final class AttachmentReport {
         options.progress(terminal).accept(text);
     }
 
-    void row(NodeAddress sentinel, String result) {
+    void row(HostAndPort sentinel, String result) {
         rows.put(sentinel, result);
     }
 
     /// @param sentinels the members of the group after the command
     /// @param hint what is left to do for the operator
-    void print(List<NodeAddress> sentinels, String hint) {
+    void print(List<HostAndPort> sentinels, String hint) {
         if (options.isJson()) {
             var json = Json.object();
             var now = json.putArray("sentinels");
-            sentinels.forEach(sentinel -> now.add(sentinel.toString()));
+            sentinels.forEach(sentinel -> now.add(sentinel.display()));
             var results = json.putObject("results");
-            rows.forEach((sentinel, result) -> results.put(sentinel.toString(), result));
+            rows.forEach((sentinel, result) -> results.put(sentinel.display(), result));
             Json.print(terminal, json);
             return;
         }

@@ -2,10 +2,10 @@ package io.redpoll.cli.membership;
 
 import io.redpoll.cli.activity.Counters;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Pause;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -27,12 +27,12 @@ final class ClientDrain {
 
     /// @param wasMaster whether the node may have served slots until now. Otherwise, this method returns at once if the
     ///     node has never redirected a client
-    static void await(NodeAddress address, boolean wasMaster, Credentials credentials, Consumer<String> progress) {
+    static void await(HostAndPort address, boolean wasMaster, Credentials credentials, Consumer<String> progress) {
         var before = redirects(address, credentials);
         if (before.isEmpty() && !wasMaster) {
             return;
         }
-        progress.accept("Waiting until clients no longer use " + address);
+        progress.accept("Waiting until clients no longer use " + address.display());
         for (int period = 0; period < PERIODS_MAX; period++) {
             Pause.of(QUIET);
             var now = redirects(address, credentials);
@@ -44,7 +44,7 @@ final class ClientDrain {
     }
 
     /// The node's counts of MOVED and ASK replies, as text; empty if there are none, or if the node cannot be asked.
-    private static List<String> redirects(NodeAddress address, Credentials credentials) {
+    private static List<String> redirects(HostAndPort address, Credentials credentials) {
         try (var node = new RespClient(address, credentials)) {
             var errors = Counters.info(node, "errorstats");
             return Stream.of("errorstat_MOVED", "errorstat_ASK")

@@ -1,12 +1,12 @@
 package io.redpoll.cli.membership;
 
 import io.redpoll.cli.cluster.ClusterView;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.status.ClusterJson;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ClusterMap;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -34,7 +34,7 @@ public final class CreateCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Parameters(arity = "1..*", paramLabel = "HOST:PORT", description = "The nodes, running with cluster-enabled yes.")
-    private List<NodeAddress> addresses = List.of();
+    private List<HostAndPort> addresses = List.of();
 
     @Option(
             names = "--if-absent",

@@ -4,10 +4,10 @@ import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterReadyWaiter;
 import io.redpoll.cli.cluster.SeedNode;
 import io.redpoll.cli.cluster.Sentinels;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.node.cluster.EmbeddedSentinel;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.GroupPeer;
 import io.redpoll.proto.rpc.NodeEntry;
@@ -53,13 +53,13 @@ public final class DetachCommand implements Callable<Integer> {
             var report = new AttachmentReport(terminal, options);
 
             var newNodes = new NewNodes(options.credentials(), channels);
-            var kept = new ArrayList<NodeAddress>();
+            var kept = new ArrayList<HostAndPort>();
             for (var node : hosts(map)) {
-                report.progress("node " + NodeAddress.of(node) + " starts a sentinel");
+                report.progress("node " + HostAndPort.of(node).display() + " starts a sentinel");
                 var sentinel = newNodes.host(node, members);
                 kept.add(sentinel);
                 group.awaitMembers(List.of(sentinel), sentinels::map);
-                report.row(sentinel, "runs inside node " + NodeAddress.of(node));
+                report.row(sentinel, "runs inside node " + HostAndPort.of(node).display());
             }
             report.progress("the sentinel processes leave the group");
             group.keep(kept);
@@ -85,7 +85,7 @@ public final class DetachCommand implements Callable<Integer> {
 
     private static void release(
             List<GroupPeer> former,
-            List<NodeAddress> kept,
+            List<HostAndPort> kept,
             SentinelGroup group,
             List<GroupPeer> members,
             AttachmentReport report) {

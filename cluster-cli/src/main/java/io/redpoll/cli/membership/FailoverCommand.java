@@ -3,7 +3,7 @@ package io.redpoll.cli.membership;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
@@ -60,7 +60,7 @@ public final class FailoverCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var seed = NodeAddress.isAddress(node) ? NodeAddress.parse(node) : null;
+            var seed = AddressParser.isAddress(node) ? AddressParser.parse(node) : null;
             var sentinels = options.sentinels(seed, channels);
             var before = new ClusterView(sentinels.map(), Map.of(), Map.of());
             var chosen = before.find(node);
@@ -79,14 +79,14 @@ public final class FailoverCommand implements Callable<Integer> {
             }
             var master = before.address(reply.getMaster());
             if (options.isJson()) {
-                var result = Json.object().put("master", master.toString()).put("milliseconds", tookMs);
+                var result = Json.object().put("master", master.display()).put("milliseconds", tookMs);
                 Json.print(terminal, reply.getLoss().isEmpty() ? result : result.put("loss", reply.getLoss()));
             } else {
                 if (!reply.getLoss().isEmpty()) {
                     terminal.line(terminal.styled(Style.BAD, "[WARNING]") + " " + reply.getLoss());
                 }
                 terminal.line("%s %s is the master now (%d ms)"
-                        .formatted(terminal.styled(Style.GOOD, "[OK]"), master, tookMs));
+                        .formatted(terminal.styled(Style.GOOD, "[OK]"), master.display(), tookMs));
             }
             return 0;
         }

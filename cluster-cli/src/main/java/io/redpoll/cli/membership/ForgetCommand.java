@@ -3,13 +3,13 @@ package io.redpoll.cli.membership;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Approval;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.cli.terminal.TextTable;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ForgetNode;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Proposal;
@@ -92,10 +92,10 @@ public final class ForgetCommand implements Callable<Integer> {
             return;
         }
         var table = new TextTable("down", "id", "shard", "what happens");
-        toForget.forEach(
-                node -> table.row(NodeAddress.of(node), node.getId(), shardName(view.shardOf(node.getId())), "can go"));
+        toForget.forEach(node -> table.row(
+                HostAndPort.of(node).display(), node.getId(), shardName(view.shardOf(node.getId())), "can go"));
         needed.forEach(node -> table.row(
-                NodeAddress.of(node),
+                HostAndPort.of(node).display(),
                 node.getId(),
                 shardName(view.shardOf(node.getId())),
                 terminal.styled(Style.BAD, "stays: its shard has slots and no master")));
@@ -110,9 +110,9 @@ public final class ForgetCommand implements Callable<Integer> {
         if (options.isJson()) {
             var result = Json.object();
             var gone = result.putArray("forgotten");
-            forgotten.forEach(node -> gone.add(NodeAddress.of(node).toString()));
+            forgotten.forEach(node -> gone.add(HostAndPort.of(node).display()));
             var left = result.putArray("refused");
-            needed.forEach(node -> left.add(NodeAddress.of(node).toString()));
+            needed.forEach(node -> left.add(HostAndPort.of(node).display()));
             Json.print(terminal, result);
         } else if (!forgotten.isEmpty()) {
             terminal.line("%s forgotten: %s"
@@ -121,7 +121,7 @@ public final class ForgetCommand implements Callable<Integer> {
                             String.join(
                                     " ",
                                     forgotten.stream()
-                                            .map(node -> NodeAddress.of(node).toString())
+                                            .map(node -> HostAndPort.of(node).display())
                                             .toList())));
         } else if (needed.isEmpty()) {
             terminal.line(terminal.styled(Style.GOOD, "[OK]") + " no node is down");

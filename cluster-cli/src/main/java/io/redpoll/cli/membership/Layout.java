@@ -1,7 +1,7 @@
 package io.redpoll.cli.membership;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.SlotRange;
 import java.util.ArrayList;
@@ -17,11 +17,11 @@ import java.util.Map;
 /// not at random, so that the same addresses always give the same cluster.
 record Layout(List<Part> shards) {
     /// A shard of the new cluster.
-    record Part(NodeAddress master, List<NodeAddress> replicas, SlotRange slots) {}
+    record Part(HostAndPort master, List<HostAndPort> replicas, SlotRange slots) {}
 
     /// @param replicasEach the least number of replicas for each master; remaining nodes become additional replicas,
     ///     beginning with the first master
-    static Layout of(List<NodeAddress> nodes, int replicasEach) {
+    static Layout of(List<HostAndPort> nodes, int replicasEach) {
         int masters = nodes.size() / (replicasEach + 1);
         if (masters == 0) {
             throw new OperatorException("%d nodes are too few for a master with %d replicas: give at least %d"
@@ -51,12 +51,12 @@ record Layout(List<Part> shards) {
         return shards.stream().mapToInt(Layout::crowding).sum();
     }
 
-    private static List<NodeAddress> hostByHost(List<NodeAddress> nodes) {
-        Map<String, List<NodeAddress>> hosts = new LinkedHashMap<>();
+    private static List<HostAndPort> hostByHost(List<HostAndPort> nodes) {
+        Map<String, List<HostAndPort>> hosts = new LinkedHashMap<>();
         for (var node : nodes) {
             hosts.computeIfAbsent(node.host(), host -> new ArrayList<>()).add(node);
         }
-        var inTurn = new ArrayList<NodeAddress>();
+        var inTurn = new ArrayList<HostAndPort>();
         for (int turn = 0; inTurn.size() < nodes.size(); turn++) {
             for (var host : hosts.values()) {
                 if (turn < host.size()) {
@@ -67,7 +67,7 @@ record Layout(List<Part> shards) {
         return inTurn;
     }
 
-    private static int best(List<NodeAddress> spare, Part shard) {
+    private static int best(List<HostAndPort> spare, Part shard) {
         for (int i = 0; i < spare.size(); i++) {
             if (!hosts(shard).contains(spare.get(i).host())) {
                 return i;

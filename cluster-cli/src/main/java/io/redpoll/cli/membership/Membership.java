@@ -4,12 +4,12 @@ import io.redpoll.cli.cluster.ClusterReadyWaiter;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.Pipeline;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.AddNode;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ForgetNode;
@@ -37,7 +37,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     ///
     /// @param master the node that it must follow; null to make it the master of a new shard
     /// @return its id
-    String add(NodeAddress address, @Nullable String master, ClusterReadyWaiter serving) {
+    String add(HostAndPort address, @Nullable String master, ClusterReadyWaiter serving) {
         var newNodes = new NewNodes(credentials, channels);
         var before = new ClusterView(sentinels.map(), Map.of(), Map.of());
         var node = identify(before, address, master);
@@ -64,7 +64,8 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
             }
             deadline.pause(
                     "%s is in the cluster, but does not %s yet: see its log. Run the same command again to continue"
-                                    .formatted(address, master == null ? "lead" : "have all data of its shard")
+                                    .formatted(
+                                            address.display(), master == null ? "lead" : "have all data of its shard")
                             + "; --timeout makes it wait longer");
         }
     }
@@ -72,40 +73,40 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     /// Asks a node who it is.
     ///
     /// @throws OperatorException if it cannot be [added][#add]
-    NodeEntry identify(ClusterView cluster, NodeAddress address, @Nullable String master) {
+    NodeEntry identify(ClusterView cluster, HostAndPort address, @Nullable String master) {
         return new NewNodes(credentials, channels).identify(address, id -> isAdded(cluster, id, master));
     }
 
     /// Gives a new master the functions of the cluster, which must be on every master.
-    private void copyFunctions(ClusterView cluster, NodeAddress to) {
+    private void copyFunctions(ClusterView cluster, HostAndPort to) {
         var from = cluster.map().getShardsList().stream()
                 .map(shard -> cluster.node(shard.getMaster()))
                 .filter(master -> !master.getFailing())
-                .map(NodeAddress::of)
+                .map(HostAndPort::of)
                 .findFirst()
                 .orElseThrow(() -> new OperatorException("no master of the cluster is up"));
         try (var source = new RespClient(from, credentials);
                 var target = new RespClient(to, credentials)) {
             var functions = source.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.words("FUNCTION", "DUMP")));
             if (!(functions instanceof byte[] all)) {
-                throw new OperatorException("cannot read the functions of " + from + ": " + functions);
+                throw new OperatorException("cannot read the functions of " + from.display() + ": " + functions);
             }
             // REPLACE, because an interrupted attempt may have copied them already.
             if (target.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.words("FUNCTION", "RESTORE", all, "REPLACE")))
                     instanceof String refusal) {
-                throw new OperatorException(to + " rejected the functions of the cluster: " + refusal);
+                throw new OperatorException(to.display() + " rejected the functions of the cluster: " + refusal);
             }
         }
     }
 
     /// Refuses a node that has keys. A master that has just given its slots away may still have copies of their keys,
     /// and could not follow another master with them.
-    private void requireEmpty(NodeAddress address, String id) {
+    private void requireEmpty(HostAndPort address, String id) {
         var status = ClusterView.of(sentinels.map(), channels).status(id);
         if (status != null && status.getKeys() > 0) {
             throw new OperatorException(
                     "%s is not empty: it holds %s keys. If its slots have just moved away, it is about to delete them: try again"
-                            .formatted(address, Terminal.figure(status.getKeys())));
+                            .formatted(address.display(), Terminal.figure(status.getKeys())));
         }
     }
 
@@ -141,7 +142,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
             handOver(leaving);
         }
         if (!leaving.getFailing()) {
-            ClientDrain.await(NodeAddress.of(leaving), view.isMaster(leaving.getId()), credentials, progress);
+            ClientDrain.await(HostAndPort.of(leaving), view.isMaster(leaving.getId()), credentials, progress);
         }
         sentinels.require(
                 Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(leaving.getId())));
@@ -160,7 +161,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
 
     /// Deletes the node's data, and waits until its sentinel is no longer needed. The node may be down.
     private @Nullable String reset(NodeEntry leaving) {
-        try (var resp = new RespClient(NodeAddress.of(leaving), credentials)) {
+        try (var resp = new RespClient(HostAndPort.of(leaving), credentials)) {
             var reply = resp.callBytes(RESET_TIMEOUT_MS, List.of(Pipeline.words("CLUSTER", "RESET")));
             return reply instanceof String refusal ? refusal : null;
         } catch (OperatorException down) {

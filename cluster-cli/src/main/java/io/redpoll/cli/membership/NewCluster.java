@@ -4,7 +4,6 @@ import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterReadyWaiter;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Approval;
 import io.redpoll.cli.terminal.OperatorException;
@@ -12,6 +11,7 @@ import io.redpoll.cli.terminal.Parallel;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.cli.terminal.TextTable;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.CreateCluster;
 import io.redpoll.proto.rpc.NewShard;
@@ -60,7 +60,7 @@ public final class NewCluster {
     ///
     /// @return null if the operator answered no
     @Nullable
-    public ClusterView create(Terminal terminal, List<NodeAddress> addresses, RpcChannels channels) {
+    public ClusterView create(Terminal terminal, List<HostAndPort> addresses, RpcChannels channels) {
         int timeoutSeconds = Math.max(NewNodes.JOIN_SECONDS, serving.timeoutSeconds());
         var newNodes = new NewNodes(options.credentials(), channels, timeoutSeconds);
         var nodes = candidates(addresses, newNodes);
@@ -88,11 +88,11 @@ public final class NewCluster {
     }
 
     /// Asks every node for its identity, and refuses nodes that cannot be part of a new cluster.
-    private static SequencedMap<NodeAddress, NodeEntry> candidates(List<NodeAddress> addresses, NewNodes newNodes) {
+    private static SequencedMap<HostAndPort, NodeEntry> candidates(List<HostAndPort> addresses, NewNodes newNodes) {
         if (new HashSet<>(addresses).size() < addresses.size()) {
             throw new OperatorException("a node is named twice");
         }
-        var nodes = new LinkedHashMap<NodeAddress, NodeEntry>();
+        var nodes = new LinkedHashMap<HostAndPort, NodeEntry>();
         var entries = Parallel.ask(addresses, newNodes::identify);
         for (int i = 0; i < addresses.size(); i++) {
             nodes.put(addresses.get(i), entries.get(i));
@@ -110,7 +110,7 @@ public final class NewCluster {
             var slots = List.of(part.slots());
             table.row(
                     "shard-" + (shard + 1),
-                    part.master(),
+                    part.master().display(),
                     SlotRanges.text(slots),
                     SlotRanges.count(slots),
                     joined(part.replicas()));
@@ -122,11 +122,11 @@ public final class NewCluster {
         }
     }
 
-    private static String joined(List<NodeAddress> addresses) {
-        return String.join(" ", addresses.stream().map(NodeAddress::toString).toList());
+    private static String joined(List<HostAndPort> addresses) {
+        return String.join(" ", addresses.stream().map(HostAndPort::display).toList());
     }
 
-    private static CreateCluster creation(Layout layout, Map<NodeAddress, NodeEntry> nodes) {
+    private static CreateCluster creation(Layout layout, Map<HostAndPort, NodeEntry> nodes) {
         var creation = CreateCluster.newBuilder();
         for (var part : layout.shards()) {
             var shard =

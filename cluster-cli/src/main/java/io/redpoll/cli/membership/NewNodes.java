@@ -4,12 +4,12 @@ import io.grpc.StatusRuntimeException;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
 import io.redpoll.cli.terminal.Terminal;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.BeginRequest;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.GroupPeer;
@@ -40,7 +40,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// Asks a node for its identity.
     ///
     /// @throws OperatorException if it cannot join a cluster, for instance because it has data
-    NodeEntry identify(NodeAddress address) {
+    NodeEntry identify(HostAndPort address) {
         return identify(address, id -> false);
     }
 
@@ -49,19 +49,20 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// @param isAdded whether the node with this id has already joined in its intended role; such a node may
     /// have data
     /// @throws OperatorException if it cannot join a cluster
-    NodeEntry identify(NodeAddress address, Predicate<String> isAdded) {
+    NodeEntry identify(HostAndPort address, Predicate<String> isAdded) {
         var status = status(address);
         if (!status.getClusterEnabled()) {
-            throw new OperatorException(address + " runs without a cluster: start it with --cluster-enabled yes");
+            throw new OperatorException(
+                    address.display() + " runs without a cluster: start it with --cluster-enabled yes");
         }
         boolean isNew = !isAdded.test(status.getNodeId());
         if (isNew && !status.getShardId().isEmpty()) {
-            throw new OperatorException(
-                    address + " is in a cluster already: cluster-cli info " + address + " shows it");
+            throw new OperatorException(address.display() + " is in a cluster already: cluster-cli info "
+                    + address.display() + " shows it");
         }
         if (isNew && status.getKeys() > 0) {
-            throw new OperatorException(
-                    "%s is not empty: it holds %s keys".formatted(address, Terminal.figure(status.getKeys())));
+            throw new OperatorException("%s is not empty: it holds %s keys"
+                    .formatted(address.display(), Terminal.figure(status.getKeys())));
         }
         return NodeEntry.newBuilder()
                 .setId(status.getNodeId())
@@ -76,58 +77,60 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// Whether these nodes are configured with sentinels. Otherwise some of the nodes will run sentinels themselves.
     ///
     /// @throws OperatorException if only some of the nodes are configured with sentinels
-    boolean knowSentinels(List<NodeAddress> addresses) {
+    boolean knowSentinels(List<HostAndPort> addresses) {
         var without = addresses.stream().filter(this::knowsNone).toList();
         if (!without.isEmpty() && without.size() < addresses.size()) {
-            throw new OperatorException(without.getFirst()
+            throw new OperatorException(without.getFirst().display()
                     + " knows no sentinels, others do: start it with --cluster-sentinels HOST:PORT …");
         }
         return without.isEmpty();
     }
 
-    private boolean knowsNone(NodeAddress address) {
+    private boolean knowsNone(HostAndPort address) {
         try (var resp =
                 new RespClient(address, credentials, (int) Math.min(Integer.MAX_VALUE, timeoutSeconds * 1000L))) {
             return Sentinels.knownBy(resp).isEmpty();
         }
     }
 
-    private StatusReply status(NodeAddress address) {
+    private StatusReply status(HostAndPort address) {
         try {
             return ClusterView.await(ClusterView.status(address, channels, timeoutSeconds));
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(address + " " + RpcChannels.failure(e));
+            throw new OperatorException(address.display() + " " + RpcChannels.failure(e));
         }
     }
 
     /// Makes a node run the first sentinel.
     ///
     /// @return the address of that sentinel
-    NodeAddress begin(NodeEntry first) {
+    HostAndPort begin(NodeEntry first) {
         channels.remember(List.of(first));
         try {
             var sentinel = joining(first)
                     .begin(BeginRequest.newBuilder()
                             .setAskedHost(first.getHost())
                             .build());
-            return new NodeAddress(sentinel.getHost(), sentinel.getPort());
+            return new HostAndPort(sentinel.getHost(), sentinel.getPort());
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(NodeAddress.of(first) + " cannot run a sentinel: " + RpcChannels.reason(e));
+            throw new OperatorException(
+                    HostAndPort.of(first).display() + " cannot run a sentinel: " + RpcChannels.reason(e));
         }
     }
 
     /// Makes a node of a cluster run a sentinel that joins the group.
     ///
     /// @return the address of that sentinel
-    NodeAddress host(NodeEntry node, List<GroupPeer> group) {
+    HostAndPort host(NodeEntry node, List<GroupPeer> group) {
         var request = HostRequest.newBuilder().setAskedHost(node.getHost());
         group.forEach(peer -> request.addOthers(
                 SentinelEntry.newBuilder().setHost(peer.getHost()).setPort(peer.getPort())));
         try {
             var sentinel = joining(node).host(request.build());
-            return new NodeAddress(sentinel.getHost(), sentinel.getPort());
+            return new HostAndPort(sentinel.getHost(), sentinel.getPort());
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(NodeAddress.of(node) + " cannot run a sentinel: " + RpcChannels.reason(e));
+            throw new OperatorException(
+                    HostAndPort.of(node).display() + " cannot run a sentinel: " + RpcChannels.reason(e));
         }
     }
 
@@ -147,11 +150,11 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
         try {
             var reply = joining(node).join(request);
             if (!reply.getReason().isEmpty()) {
-                throw new OperatorException(NodeAddress.of(node) + " cannot join: " + reply.getReason());
+                throw new OperatorException(HostAndPort.of(node).display() + " cannot join: " + reply.getReason());
             }
             return reply;
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(NodeAddress.of(node) + " cannot join: " + RpcChannels.reason(e));
+            throw new OperatorException(HostAndPort.of(node).display() + " cannot join: " + RpcChannels.reason(e));
         }
     }
 

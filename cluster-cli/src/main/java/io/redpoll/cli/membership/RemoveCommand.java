@@ -1,13 +1,14 @@
 package io.redpoll.cli.membership;
 
 import io.redpoll.cli.cluster.ClusterView;
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.slots.MoveOptions;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotPlan;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.util.concurrent.Callable;
@@ -48,7 +49,7 @@ public final class RemoveCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.cluster().credentials())) {
-            var seed = NodeAddress.isAddress(node) ? NodeAddress.parse(node) : null;
+            var seed = AddressParser.isAddress(node) ? AddressParser.parse(node) : null;
             var sentinels = options.cluster().sentinels(seed, channels);
             var view = options.resume(terminal, sentinels);
             var leaving = view.find(node);
@@ -73,34 +74,34 @@ public final class RemoveCommand implements Callable<Integer> {
             }
             var membership = new Membership(options.cluster().credentials(), channels, sentinels);
             done(
-                    NodeAddress.of(leaving),
+                    HostAndPort.of(leaving),
                     membership.remove(view, leaving, options.cluster().progress(terminal)));
             return 0;
         }
     }
 
     private void showPlan(ClusterView view, NodeEntry leaving, boolean isLast) {
-        var address = NodeAddress.of(leaving);
+        var address = HostAndPort.of(leaving);
         var shard = view.shardOf(leaving.getId());
         if (shard != null && isLast) {
-            terminal.line("%s is the last node of %s, so the shard is removed.".formatted(address, shard.getName()));
+            terminal.line("%s is the last node of %s, so the shard is removed."
+                    .formatted(address.display(), shard.getName()));
         } else if (shard != null && view.isMaster(leaving.getId())) {
-            terminal.line("%s hands %s over to a replica.".formatted(address, shard.getName()));
+            terminal.line("%s hands %s over to a replica.".formatted(address.display(), shard.getName()));
         }
         if (shard != null && shard.getReplicasCount() == 1) {
             terminal.line("%s %s will have no replica."
                     .formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), shard.getName()));
         }
-        terminal.line(address + " leaves the cluster and deletes its data.");
+        terminal.line(address.display() + " leaves the cluster and deletes its data.");
     }
 
-    private void done(NodeAddress address, @Nullable String notReset) {
+    private void done(HostAndPort address, @Nullable String notReset) {
         if (options.cluster().isJson()) {
-            Json.print(
-                    terminal, Json.object().put("removed", address.toString()).put("reset", notReset == null));
+            Json.print(terminal, Json.object().put("removed", address.display()).put("reset", notReset == null));
             return;
         }
-        terminal.line("%s %s has left the cluster".formatted(terminal.styled(Style.GOOD, "[OK]"), address));
+        terminal.line("%s %s has left the cluster".formatted(terminal.styled(Style.GOOD, "[OK]"), address.display()));
         if (notReset != null) {
             terminal.line(
                     "%s it still has its data: %s".formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), notReset));

@@ -2,12 +2,13 @@ package io.redpoll.cli.membership;
 
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterReadyWaiter;
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,7 +32,7 @@ public final class ReplaceCommand implements Callable<Integer> {
 
     @Parameters(index = "1", paramLabel = "NEW", description = "HOST:PORT of an empty node.")
     @SuppressWarnings("NullAway.Init") // set by picocli
-    private NodeAddress replacement;
+    private HostAndPort replacement;
 
     @Mixin
     private ClusterReadyWaiter serving = new ClusterReadyWaiter();
@@ -46,14 +47,14 @@ public final class ReplaceCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var sentinels = options.sentinels(NodeAddress.isAddress(old) ? NodeAddress.parse(old) : null, channels);
+            var sentinels = options.sentinels(AddressParser.isAddress(old) ? AddressParser.parse(old) : null, channels);
             var membership = new Membership(options.credentials(), channels, sentinels);
             var before = sentinels.view();
             var shard = before.requireShardOf(old);
             var leaving = before.find(old);
             var id = membership.add(replacement, shard.getMaster(), serving);
             if (id.equals(leaving.getId())) {
-                throw new OperatorException(old + " and " + replacement + " are the same node");
+                throw new OperatorException(old + " and " + replacement.display() + " are the same node");
             }
             var notReset = membership.remove(sentinels.view(), leaving, options.progress(terminal));
             if (options.isJson()) {
@@ -62,19 +63,22 @@ public final class ReplaceCommand implements Callable<Integer> {
                         Json.object()
                                 .put("id", id)
                                 .put("shard", shard.getName())
-                                .put("removed", NodeAddress.of(leaving).toString())
+                                .put("removed", HostAndPort.of(leaving).display())
                                 .put("reset", notReset == null));
                 return 0;
             }
             terminal.line("%s %s is in %s in place of %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            replacement,
+                            replacement.display(),
                             shard.getName(),
-                            NodeAddress.of(leaving)));
+                            HostAndPort.of(leaving).display()));
             if (notReset != null) {
                 terminal.line("%s %s still has its data: %s"
-                        .formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), NodeAddress.of(leaving), notReset));
+                        .formatted(
+                                terminal.styled(Style.DOUBTFUL, "[WARN]"),
+                                HostAndPort.of(leaving).display(),
+                                notReset));
             }
             return 0;
         }

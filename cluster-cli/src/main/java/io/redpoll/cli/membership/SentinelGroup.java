@@ -3,9 +3,9 @@ package io.redpoll.cli.membership;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.cli.cluster.ClusterReadyWaiter;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.AttachmentGrpc;
 import io.redpoll.proto.rpc.ClusterMap;
@@ -34,15 +34,15 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     /// The timeout for a change of the group, which may have to wait for an election.
     private static final long CHANGE_SECONDS = 20;
 
-    static NodeAddress address(GroupPeer peer) {
-        return new NodeAddress(peer.getHost(), peer.getPort());
+    static HostAndPort address(GroupPeer peer) {
+        return new HostAndPort(peer.getHost(), peer.getPort());
     }
 
-    static NodeAddress address(SentinelEntry sentinel) {
-        return new NodeAddress(sentinel.getHost(), sentinel.getPort());
+    static HostAndPort address(SentinelEntry sentinel) {
+        return new HostAndPort(sentinel.getHost(), sentinel.getPort());
     }
 
-    static GroupPeer peer(NodeAddress address) {
+    static GroupPeer peer(HostAndPort address) {
         return GroupPeer.newBuilder()
                 .setHost(address.host())
                 .setPort(address.port())
@@ -75,14 +75,14 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     ///
     /// @throws OperatorException if it refuses the login or the call
     @Nullable
-    GroupReply ask(NodeAddress sentinel) {
+    GroupReply ask(HostAndPort sentinel) {
         try {
             return PeersGrpc.newBlockingStub(channels.toSentinel(sentinel))
                     .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                     .group(GroupRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
             if (PeerErrors.isDenied(e)) {
-                throw new OperatorException("sentinel " + sentinel + " " + RpcChannels.failure(e));
+                throw new OperatorException("sentinel " + sentinel.display() + " " + RpcChannels.failure(e));
             }
             return null;
         }
@@ -92,7 +92,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     ///
     /// @param members the members of the cluster's group
     /// @return the reply, with the address under which the others will reach it
-    ReleaseReply release(NodeAddress sentinel, List<GroupPeer> members) {
+    ReleaseReply release(HostAndPort sentinel, List<GroupPeer> members) {
         while (true) {
             try {
                 return AttachmentGrpc.newBlockingStub(channels.toSentinel(sentinel))
@@ -108,7 +108,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     }
 
     /// Tells a sentinel that has left its former group (see `release`) the members of its new group.
-    void enter(NodeAddress sentinel, Collection<GroupPeer> others) {
+    void enter(HostAndPort sentinel, Collection<GroupPeer> others) {
         while (true) {
             try {
                 var ignored = AttachmentGrpc.newBlockingStub(channels.toSentinel(sentinel))
@@ -123,17 +123,17 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
 
     /// Waits before a retry if the failure may mean that the sentinel is still starting: it then answers no calls, or
     /// only some. Throws for any other failure.
-    private void awaitStart(NodeAddress sentinel, StatusRuntimeException failure) {
+    private void awaitStart(HostAndPort sentinel, StatusRuntimeException failure) {
         if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE || PeerErrors.isDenied(failure)) {
-            throw new OperatorException("sentinel " + sentinel + " refuses: " + RpcChannels.reason(failure));
+            throw new OperatorException("sentinel " + sentinel.display() + " refuses: " + RpcChannels.reason(failure));
         }
-        deadline.pause("sentinel " + sentinel + " still cannot be asked: " + RpcChannels.reason(failure));
+        deadline.pause("sentinel " + sentinel.display() + " still cannot be asked: " + RpcChannels.reason(failure));
     }
 
     /// Waits until all of these sentinels are in the group and in the cluster map.
     ///
     /// @param map supplies the newest cluster map
-    void awaitMembers(Collection<NodeAddress> sentinels, Supplier<ClusterMap> map) {
+    void awaitMembers(Collection<HostAndPort> sentinels, Supplier<ClusterMap> map) {
         while (true) {
             String reason;
             try {
@@ -148,7 +148,8 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
                 if (missing.isEmpty()) {
                     return;
                 }
-                reason = "these sentinels are still not in the group: " + missing + ". Their logs say why";
+                reason = "these sentinels are still not in the group: "
+                        + missing.stream().map(HostAndPort::display).toList() + ". Their logs say why";
             } catch (OperatorException silent) {
                 reason = String.valueOf(silent.getMessage());
             }
@@ -157,7 +158,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     }
 
     /// Keeps only these sentinels in the group, and removes all other members.
-    void keep(List<NodeAddress> sentinels) {
+    void keep(List<HostAndPort> sentinels) {
         var request = KeepRequest.newBuilder();
         sentinels.forEach(sentinel -> request.addMembers(peer(sentinel)));
         while (true) {
@@ -181,7 +182,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     void awaitNodes(ClusterMap map) {
         for (var node : map.getNodesList()) {
             while (!node.getFailing() && version(node) < map.getVersion()) {
-                deadline.pause("node " + NodeAddress.of(node) + " still has an older cluster map");
+                deadline.pause("node " + HostAndPort.of(node).display() + " still has an older cluster map");
             }
         }
     }

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotPlan;
 import io.redpoll.proto.cluster.SlotPlan.Step;
 import java.util.ArrayList;
@@ -102,7 +102,7 @@ final class KeyByKeyMover {
 
     /// Uses REPLACE, because an interrupted attempt may have copied the key. While the key is still on the source,
     /// only a script that does not declare it can change that copy.
-    private List<byte[]> migrate(NodeAddress target, List<byte[]> keys) {
+    private List<byte[]> migrate(HostAndPort target, List<byte[]> keys) {
         var words = new ArrayList<String>(List.of("MIGRATE", target.host(), Integer.toString(target.port()), "", "0"));
         words.addAll(List.of(Integer.toString(TIMEOUT_MS), "REPLACE"));
         var password = credentials.password();

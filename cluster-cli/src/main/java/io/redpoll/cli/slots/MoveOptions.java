@@ -3,7 +3,6 @@ package io.redpoll.cli.slots;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.Sentinels;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Approval;
 import io.redpoll.cli.terminal.Json;
@@ -13,6 +12,7 @@ import io.redpoll.cli.terminal.Pause;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.cli.terminal.TextTable;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotPlan;
 import io.redpoll.proto.cluster.SlotRanges;
 import java.time.Duration;
@@ -105,7 +105,7 @@ public final class MoveOptions {
         }
     }
 
-    private List<Migration> running(NodeAddress master) {
+    private List<Migration> running(HostAndPort master) {
         try (var client = new RespClient(master, options.credentials())) {
             return Migration.of(client).stream()
                     .filter(migration -> !migration.isOver())

@@ -3,11 +3,11 @@ package io.redpoll.cli.slots;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotLoads;
 import io.redpoll.proto.cluster.SlotPlan;
 import io.redpoll.proto.cluster.SlotRanges;
@@ -111,14 +111,14 @@ public final class RebalanceCommand implements Callable<Integer> {
         return loads;
     }
 
-    private static SlotLoadsReply loads(NodeAddress address, RpcChannels channels) {
+    private static SlotLoadsReply loads(HostAndPort address, RpcChannels channels) {
         try {
             return SlotBalanceGrpc.newBlockingStub(channels.to(address))
                     .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                     .loads(SlotLoadsRequest.newBuilder().setAlways(true).build());
         } catch (StatusRuntimeException e) {
             throw new OperatorException(
-                    "%s does not report the load of its slots: %s".formatted(address, RpcChannels.reason(e)));
+                    "%s does not report the load of its slots: %s".formatted(address.display(), RpcChannels.reason(e)));
         }
     }
 }

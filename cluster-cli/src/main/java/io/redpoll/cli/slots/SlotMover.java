@@ -2,11 +2,11 @@ package io.redpoll.cli.slots;
 
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.terminal.Cleanup;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Tasks;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotPlan;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ShardEntry;
@@ -38,7 +38,7 @@ final class SlotMover {
     /// The migrations that this object has begun.
     private final Queue<Begun> begun = new ConcurrentLinkedQueue<>();
 
-    private record Begun(NodeAddress source, String name) {}
+    private record Begun(HostAndPort source, String name) {}
 
     /// @param megabytesPerSecond the rate limit for each source; [#NO_LIMIT] for none
     SlotMover(ClusterView view, Credentials credentials, int megabytesPerSecond) {

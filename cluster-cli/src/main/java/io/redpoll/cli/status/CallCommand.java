@@ -2,13 +2,14 @@ package io.redpoll.cli.status;
 
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +70,8 @@ public final class CallCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         var command = new ArrayList<>(words);
-        NodeAddress seed = NodeAddress.isAddress(command.getFirst()) ? NodeAddress.parse(command.removeFirst()) : null;
+        HostAndPort seed =
+                AddressParser.isAddress(command.getFirst()) ? AddressParser.parse(command.removeFirst()) : null;
         if (command.isEmpty()) {
             throw new CommandLine.ParameterException(spec.commandLine(), "Missing the command to call");
         }
@@ -81,9 +83,9 @@ public final class CallCommand implements Callable<Integer> {
                 Object reply = reply(node, command);
                 isAllWell &= !(reply instanceof String text && text.startsWith("(error)"));
                 if (options.isJson()) {
-                    replies.putPOJO(node.toString(), reply);
+                    replies.putPOJO(node.display(), reply);
                 } else {
-                    terminal.line(terminal.styled(Style.BOLD, node + ":") + " " + shown(reply, ""));
+                    terminal.line(terminal.styled(Style.BOLD, node.display() + ":") + " " + shown(reply, ""));
                 }
             }
             if (options.isJson()) {
@@ -93,8 +95,8 @@ public final class CallCommand implements Callable<Integer> {
         }
     }
 
-    private List<NodeAddress> called(ClusterView view) {
-        var called = new ArrayList<NodeAddress>();
+    private List<HostAndPort> called(ClusterView view) {
+        var called = new ArrayList<HostAndPort>();
         for (var shard : view.map().getShardsList()) {
             if (!isOnlyReplicas) {
                 called.add(view.address(shard.getMaster()));
@@ -106,7 +108,7 @@ public final class CallCommand implements Callable<Integer> {
         return called;
     }
 
-    private @Nullable Object reply(NodeAddress node, List<String> command) {
+    private @Nullable Object reply(HostAndPort node, List<String> command) {
         try (var resp = new RespClient(node, options.credentials())) {
             return resp.call(command);
         } catch (OperatorException e) {

@@ -5,7 +5,6 @@ import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.EmbeddedGroupCheck;
 import io.redpoll.cli.cluster.Sentinels;
 import io.redpoll.cli.connection.Credentials;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RespClient;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Json;
@@ -13,6 +12,7 @@ import io.redpoll.cli.terminal.NoAnswerException;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.cli.terminal.Parallel;
 import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.Role;
@@ -57,7 +57,7 @@ public final class Checkup {
     /// @param refusals by node id: why a node refuses these requests
     private record Evidence(
             ClusterView view,
-            Map<NodeAddress, ClusterMap> maps,
+            Map<HostAndPort, ClusterMap> maps,
             List<String> silentSentinels,
             Set<String> refusingSentinels,
             Set<String> failoverProblems,
@@ -70,8 +70,8 @@ public final class Checkup {
         /// Asks every sentinel for its cluster map, and every node for its state and its CLUSTER SLOTS.
         static Evidence collect(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
             var newest = sentinels.latestMap();
-            var answers = new ConcurrentHashMap<NodeAddress, ClusterMap>();
-            var reasons = new ConcurrentHashMap<NodeAddress, String>();
+            var answers = new ConcurrentHashMap<HostAndPort, ClusterMap>();
+            var reasons = new ConcurrentHashMap<HostAndPort, String>();
             var refusing = new ConcurrentSkipListSet<String>();
             var failoverProblems = new ConcurrentSkipListSet<String>();
             Parallel.ask(sentinels.addresses(), sentinel -> {
@@ -85,7 +85,7 @@ public final class Checkup {
                 }
                 return true;
             });
-            var maps = new LinkedHashMap<NodeAddress, ClusterMap>();
+            var maps = new LinkedHashMap<HostAndPort, ClusterMap>();
             var silent = new ArrayList<String>();
             for (var sentinel : sentinels.addresses()) {
                 var map = answers.get(sentinel);
@@ -106,7 +106,7 @@ public final class Checkup {
                     .filter(node -> view.status(node.getId()) != null)
                     .toList();
             Parallel.ask(answering, node -> {
-                try (var resp = new RespClient(NodeAddress.of(node), credentials, timeoutMs)) {
+                try (var resp = new RespClient(HostAndPort.of(node), credentials, timeoutMs)) {
                     routes.put(node.getId(), routes(resp));
                     info.put(node.getId(), Counters.info(resp, NodeAlerts.SECTIONS));
                 } catch (NoAnswerException e) {
@@ -125,7 +125,7 @@ public final class Checkup {
             var owners = new ArrayList<>(Collections.nCopies(HashSlot.COUNT, ""));
             var reply = resp.call(List.of("CLUSTER", "SLOTS"));
             if (reply instanceof String error) {
-                throw new OperatorException(resp.address() + ": " + error.replace("(error) ", ""));
+                throw new OperatorException(resp.address().display() + ": " + error.replace("(error) ", ""));
             }
             if (reply instanceof List<?> ranges) {
                 for (Object range : ranges) {
@@ -193,7 +193,9 @@ public final class Checkup {
                 problem(
                         "sentinel %s has map version %d, another has %d"
                                 .formatted(
-                                        sentinel, map.getVersion(), view.map().getVersion()),
+                                        sentinel.display(),
+                                        map.getVersion(),
+                                        view.map().getVersion()),
                         "If this lasts, it does not reach the other sentinels.");
             }
         });
@@ -206,18 +208,19 @@ public final class Checkup {
         int before = findings.size();
         view.silent()
                 .forEach((id, reason) -> problem(
-                        "node %s does not answer: %s".formatted(view.address(id), reason),
+                        "node %s does not answer: %s".formatted(view.address(id).display(), reason),
                         "Read the end of its log (often, the disk is full), and start it again. If it is lost for good:"
                                 + " cluster-cli forget --down"));
         for (var node : view.map().getNodesList()) {
             var status = view.status(node.getId());
             if (status != null && !status.getSentinelError().isEmpty()) {
                 problem("node %s gets no cluster map from sentinel %s"
-                        .formatted(NodeAddress.of(node), status.getSentinelError()));
+                        .formatted(HostAndPort.of(node).display(), status.getSentinelError()));
             }
             if (node.getFailing() && !view.silent().containsKey(node.getId())) {
                 problem(
-                        "node %s answers, but the sentinels consider it down".formatted(NodeAddress.of(node)),
+                        "node %s answers, but the sentinels consider it down"
+                                .formatted(HostAndPort.of(node).display()),
                         "If this lasts, repair the network between it and the sentinels.");
             }
         }
@@ -245,7 +248,8 @@ public final class Checkup {
                 if (replica != null && replica.getRole() == Role.MASTER) {
                     hasMaster = true;
                     problem(
-                            "%s: %s leads, but the map says replica".formatted(shard.getName(), view.address(id)),
+                            "%s: %s leads, but the map says replica"
+                                    .formatted(shard.getName(), view.address(id).display()),
                             "If this lasts, it does not reach the sentinels, and what clients write there will be undone:"
                                     + " repair its network, or stop it.");
                 }
@@ -255,7 +259,9 @@ public final class Checkup {
             } else if (master != null && master.getCutOff()) {
                 problem(
                         "%s: its master %s accepts no writes, because it hears neither sentinels nor all replicas"
-                                .formatted(shard.getName(), view.address(shard.getMaster())),
+                                .formatted(
+                                        shard.getName(),
+                                        view.address(shard.getMaster()).display()),
                         "Start the sentinels again, or repair the network between them and this node.");
             } else if (shard.getJoiningCount() > 0 && shard.getJoiningCount() == shard.getReplicasCount()) {
                 problem(
@@ -274,7 +280,7 @@ public final class Checkup {
         boolean isCopied = members.stream().map(view::status).anyMatch(node -> node != null && node.getCaughtUp());
         var silent = members.stream()
                 .filter(view.silent()::containsKey)
-                .map(id -> view.address(id).toString())
+                .map(id -> view.address(id).display())
                 .collect(Collectors.joining(", "));
         problem(
                 "%s has no master%s".formatted(shard.getName(), slots),
@@ -287,7 +293,8 @@ public final class Checkup {
         int before = findings.size();
         evidence.unanswered()
                 .forEach((id, reason) -> problem(
-                        "node %s answers the sentinels, but not clients: %s".formatted(view.address(id), reason),
+                        "node %s answers the sentinels, but not clients: %s"
+                                .formatted(view.address(id).display(), reason),
                         "A long command or script may block it: see SLOWLOG, and end a script with SCRIPT KILL."));
         evidence.refusals()
                 .values()
@@ -308,7 +315,8 @@ public final class Checkup {
                 var replica = view.status(id);
                 if (replica != null && replica.getRole() == Role.REPLICA && !replica.getLinkUp()) {
                     problem(
-                            "%s: replica %s is not linked to its master".formatted(shard.getName(), view.address(id)),
+                            "%s: replica %s is not linked to its master"
+                                    .formatted(shard.getName(), view.address(id).display()),
                             replica.getLinkError().isEmpty()
                                     ? "It may still be copying the data. Otherwise, its log says why."
                                     : "Its last attempt failed: " + replica.getLinkError());
@@ -354,7 +362,7 @@ public final class Checkup {
             if (!wrong.isEmpty()) {
                 problem(
                         "node %s routes slots %s differently from the map"
-                                .formatted(view.address(id), SlotRanges.text(SlotRanges.ranges(wrong))),
+                                .formatted(view.address(id).display(), SlotRanges.text(SlotRanges.ranges(wrong))),
                         "If this lasts, it does not reach the sentinels.");
             }
         });
@@ -378,7 +386,7 @@ public final class Checkup {
                         Kind.WARNING,
                         "node %s has undone %,d bytes of writes since its start, which the next master never got; %s"
                                 .formatted(
-                                        view.address(id),
+                                        view.address(id).display(),
                                         status.getUndoneBytes(),
                                         file.isEmpty()
                                                 ? "the last of them were not kept"

@@ -17,9 +17,9 @@ public final class ClusterJson {
                     .put("id", shard.getId())
                     .put("name", shard.getName())
                     .put("epoch", shard.getEpoch());
-            entry.put("master", view.address(shard.getMaster()).toString());
+            entry.put("master", view.address(shard.getMaster()).display());
             var replicas = entry.putArray("replicas");
-            shard.getReplicasList().forEach(id -> replicas.add(view.address(id).toString()));
+            shard.getReplicasList().forEach(id -> replicas.add(view.address(id).display()));
             entry.put("slots", SlotRanges.count(shard.getSlotsList()));
             var ranges = entry.putArray("ranges");
             shard.getSlotsList()

@@ -72,7 +72,7 @@ public final class InfoCommand implements Callable<Integer> {
     }
 
     private String address(ClusterView view, String id) {
-        String address = view.address(id).toString();
+        String address = view.address(id).display();
         return view.silent().containsKey(id) ? terminal.styled(Style.BAD, address + " (no answer)") : address;
     }
 

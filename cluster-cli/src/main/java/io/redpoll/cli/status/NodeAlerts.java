@@ -1,8 +1,8 @@
 package io.redpoll.cli.status;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.status.Checkup.Finding;
 import io.redpoll.cli.status.Checkup.Kind;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,17 +33,17 @@ final class NodeAlerts {
     private static final Pattern REPLICA =
             Pattern.compile("ip=(?<host>.*),port=(?<port>\\d+),state=online,offset=(?<offset>\\d+),lag=(?<lag>\\d+)");
 
-    private final NodeAddress node;
+    private final HostAndPort node;
     private final Map<String, String> info;
     private final List<Finding> findings = new ArrayList<>();
 
-    private NodeAlerts(NodeAddress node, Map<String, String> info) {
+    private NodeAlerts(HostAndPort node, Map<String, String> info) {
         this.node = node;
         this.info = info;
     }
 
     /// @param info the fields of the node's INFO; rules whose fields are missing are skipped
-    static List<Finding> of(NodeAddress node, Map<String, String> info) {
+    static List<Finding> of(HostAndPort node, Map<String, String> info) {
         var alerts = new NodeAlerts(node, info);
         alerts.memory();
         alerts.systemMemory();
@@ -169,7 +169,7 @@ final class NodeAlerts {
     }
 
     private void add(Kind kind, String text, String remedy) {
-        findings.add(new Finding(kind, "node %s %s".formatted(node, text), remedy));
+        findings.add(new Finding(kind, "node %s %s".formatted(node.display(), text), remedy));
     }
 
     /// The ratio of the INFO fields `used` and `limit`; 0 if there is no limit.

@@ -3,12 +3,12 @@ package io.redpoll.cli.status;
 import io.redpoll.cli.cluster.ClusterOptions;
 import io.redpoll.cli.cluster.ClusterView;
 import io.redpoll.cli.cluster.SeedNode;
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.connection.RpcChannels;
 import io.redpoll.cli.terminal.Json;
 import io.redpoll.cli.terminal.Terminal;
 import io.redpoll.cli.terminal.Terminal.Style;
 import io.redpoll.cli.terminal.TextTable;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Role;
 import java.util.concurrent.Callable;
@@ -71,7 +71,7 @@ public final class NodesCommand implements Callable<Integer> {
         var status = view.status(line.node.getId());
         return new Object[] {
             line.node.getId(),
-            NodeAddress.of(line.node),
+            HostAndPort.of(line.node).display(),
             line.shard(),
             line.role(),
             terminal.styled(line.style(), line.state()),
@@ -148,7 +148,7 @@ public final class NodesCommand implements Callable<Integer> {
             var line = new Line(view, node);
             var entry = nodes.addObject()
                     .put("id", node.getId())
-                    .put("address", NodeAddress.of(node).toString())
+                    .put("address", HostAndPort.of(node).display())
                     .put("shard", line.shard())
                     .put("role", line.role())
                     .put("ok", line.isWell())

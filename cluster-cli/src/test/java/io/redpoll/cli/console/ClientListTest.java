@@ -2,13 +2,13 @@ package io.redpoll.cli.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.console.ClientList.Reading;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ClientListTest {
-    private static final NodeAddress NODE = new NodeAddress("n", 1);
+    private static final HostAndPort NODE = new HostAndPort("n", 1);
 
     private static String line(int id, String host, long commands) {
         return "id=%d addr=%s:%d name= user=default idle=0 cmd=get tot-cmds=%d\n".formatted(id, host, id, commands);

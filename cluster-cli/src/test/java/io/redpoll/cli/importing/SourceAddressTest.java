@@ -3,7 +3,7 @@ package io.redpoll.cli.importing;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.proto.cluster.HostAndPort;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.TypeConversionException;
 
@@ -11,21 +11,21 @@ class SourceAddressTest {
     @Test
     void hostAloneHasTheUsualPort() {
         assertEquals(
-                new SourceAddress(new NodeAddress("db", 6379), null, null, false, ""),
+                new SourceAddress(new HostAndPort("db", 6379), null, null, false, ""),
                 SourceAddress.parse("redis://db"));
     }
 
     @Test
     void everythingIsRead() {
         assertEquals(
-                new SourceAddress(new NodeAddress("::1", 7000), "me", "p@ss/+", true, "main"),
+                new SourceAddress(new HostAndPort("::1", 7000), "me", "p@ss/+", true, "main"),
                 SourceAddress.parse("rediss://me:p%40ss%2F+@[::1]:7000/main"));
     }
 
     @Test
     void passwordNeedsNoUser() {
         assertEquals(
-                new SourceAddress(new NodeAddress("db", 6379), null, "secret", false, ""),
+                new SourceAddress(new HostAndPort("db", 6379), null, "secret", false, ""),
                 SourceAddress.parse("redis://:secret@db:6379"));
     }
 

@@ -3,8 +3,9 @@ package io.redpoll.cli.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.redpoll.cli.connection.NodeAddress;
+import io.redpoll.cli.connection.AddressParser;
 import io.redpoll.cli.terminal.OperatorException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import java.util.Arrays;
 import java.util.List;
@@ -74,19 +75,19 @@ class LayoutTest {
         assertThrows(OperatorException.class, () -> Layout.of(nodes("a:1", "a:2"), 2));
     }
 
-    private static List<NodeAddress> nodes(String... addresses) {
-        return Arrays.stream(addresses).map(NodeAddress::parse).toList();
+    private static List<HostAndPort> nodes(String... addresses) {
+        return Arrays.stream(addresses).map(AddressParser::parse).toList();
     }
 
     private static String text(Layout layout) {
         return String.join(
                 " ",
                 layout.shards().stream()
-                        .map(part -> part.master() + "<"
+                        .map(part -> part.master().display() + "<"
                                 + String.join(
                                         ",",
                                         part.replicas().stream()
-                                                .map(NodeAddress::toString)
+                                                .map(HostAndPort::display)
                                                 .toList()))
                         .toList());
     }

@@ -3,8 +3,8 @@ package io.redpoll.cli.status;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.cli.connection.NodeAddress;
 import io.redpoll.cli.status.Checkup.Finding;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ class NodeAlertsTest {
             int colon = field.indexOf(':');
             info.put(field.substring(0, colon), field.substring(colon + 1));
         }
-        return NodeAlerts.of(new NodeAddress("h", 1), info).stream()
+        return NodeAlerts.of(new HostAndPort("h", 1), info).stream()
                 .map(Finding::text)
                 .toList();
     }

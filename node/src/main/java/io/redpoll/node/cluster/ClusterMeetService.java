@@ -7,7 +7,7 @@ import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.cluster.SlotRanges;

@@ -1,7 +1,7 @@
 package io.redpoll.node.cluster;
 
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.ClusterMap;

@@ -1,6 +1,6 @@
 package io.redpoll.node.cluster;
 
-import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import java.util.stream.Stream;

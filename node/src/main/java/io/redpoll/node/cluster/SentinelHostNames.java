@@ -1,8 +1,8 @@
 package io.redpoll.node.cluster;
 
 import io.netty.util.NetUtil;
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.platform.file.DurableFile;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.SentinelEntry;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package io.redpoll.node.cluster;
 
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.MapCheck;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerChannels;

@@ -14,8 +14,8 @@ import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.PendingOutcome;
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ForgetNode;
@@ -78,7 +78,7 @@ public final class TopologyCommands implements Family {
             portAt(call, 4); // there is no bus port
         }
         runBlocking(call, () -> {
-            var failure = joining.meet(new HostAndPort(host, port));
+            var failure = joining.meet(new HostAndPort(host, port).requireComplete());
             return failure == null ? readiness.awaitSentinels() : failure;
         });
     }

@@ -1,6 +1,7 @@
 package io.redpoll.node.config;
 
 import io.redpoll.platform.bytes.HashSlot;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerLogin;
 import java.nio.file.Path;
 import java.util.List;

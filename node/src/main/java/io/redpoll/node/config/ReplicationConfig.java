@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.Optional;
 import java.util.function.Supplier;
 

@@ -1,5 +1,6 @@
 package io.redpoll.node.config;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -77,12 +78,12 @@ public final class Settings {
 
     /// A host and a port, or none.
     public Setting<Optional<HostAndPort>> hostAndPort(String name) {
-        return add(name, HostAndPort.optional(), Optional.empty());
+        return add(name, AddressValues.optional(), Optional.empty());
     }
 
     /// Several `host:port`.
     public Setting<List<HostAndPort>> hostsAndPorts(String name) {
-        return add(name, HostAndPort.list(), List.of());
+        return add(name, AddressValues.list(), List.of());
     }
 
     <T> Setting<T> add(String name, ValueType<T> type, T initial) {

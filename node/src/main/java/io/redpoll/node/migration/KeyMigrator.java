@@ -12,6 +12,7 @@ import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.resp.RespWriter;
@@ -74,16 +75,13 @@ public final class KeyMigrator implements AutoCloseable {
     private static final byte[] AUTH = bytes("AUTH");
     private static final byte[] SELECT = bytes("SELECT");
 
-    /// The address of another server.
-    record Address(String host, int port) {}
-
     /// The arguments of MIGRATE.
     ///
     /// @param database the database on this server
     /// @param targetDatabase the database on the other server
     /// @param credentials the arguments of AUTH; empty for none
     record MigrateOptions(
-            Address target,
+            HostAndPort target,
             int database,
             int targetDatabase,
             long timeoutMs,
@@ -183,7 +181,7 @@ public final class KeyMigrator implements AutoCloseable {
     private final KeysInDoubt doubts;
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
-    private final Map<Address, MigrationTarget> idle = new ConcurrentHashMap<>();
+    private final Map<HostAndPort, MigrationTarget> idle = new ConcurrentHashMap<>();
     private final HeapAccount idleHeap = HeapBudget.MIGRATIONS.open(
             Math.min(IDLE_CONNECTIONS_MAX * MigrationTarget.HEAP_BYTES, HeapBudget.MIGRATIONS.bytesMax() / 4));
 
@@ -277,7 +275,7 @@ public final class KeyMigrator implements AutoCloseable {
         return new Outcome(refused == null ? progress.error : refused, progress.moved, client.writtenPosition());
     }
 
-    private void keep(Address address, MigrationTarget target) {
+    private void keep(HostAndPort address, MigrationTarget target) {
         if (!idleHeap.tryCharge(MigrationTarget.HEAP_BYTES)) {
             target.close();
             return;
@@ -598,7 +596,7 @@ public final class KeyMigrator implements AutoCloseable {
         });
     }
 
-    private void closeIfIdle(Address address, MigrationTarget target) {
+    private void closeIfIdle(HostAndPort address, MigrationTarget target) {
         if (idle.remove(address, target)) {
             target.close();
             idleHeap.release(MigrationTarget.HEAP_BYTES);

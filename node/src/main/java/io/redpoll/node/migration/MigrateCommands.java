@@ -13,6 +13,7 @@ import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -184,7 +185,7 @@ public final class MigrateCommands implements Family {
             throw CommandException.error("Can't connect to target node: " + call.at(2) + " is no port");
         }
         return new KeyMigrator.MigrateOptions(
-                new KeyMigrator.Address(host, (int) port),
+                new HostAndPort(host, (int) port),
                 call.session().db(),
                 database,
                 timeoutMs <= 0 ? DEFAULT_TIMEOUT_MS : Math.min(timeoutMs, TIMEOUT_MS_MAX),

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.net.HostLookups;
 import io.redpoll.platform.net.OutgoingSocket;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -59,8 +60,7 @@ final class MigrationTarget implements AutoCloseable {
     }
 
     /// @param timer ends a write if the other server stops reading
-    static MigrationTarget connect(
-            KeyMigrator.Address address, TlsContext tls, long timeoutMs, ScheduledExecutorService timer)
+    static MigrationTarget connect(HostAndPort address, TlsContext tls, long timeoutMs, ScheduledExecutorService timer)
             throws IOException {
         var socket = new OutgoingSocket();
         try {

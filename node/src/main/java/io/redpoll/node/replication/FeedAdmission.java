@@ -2,13 +2,13 @@ package io.redpoll.node.replication;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.netty.channel.SingleThreadEventLoop;
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.shard.Feed;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.MasterCheck;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.shard.ReplicationChain;
 import io.redpoll.node.shard.ShardRole;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.Ids;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.MasterMessage;

@@ -18,7 +18,7 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Session;
 import io.redpoll.node.command.Waiting;
-import io.redpoll.node.config.HostAndPort;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
 import java.io.IOException;
 import java.util.List;

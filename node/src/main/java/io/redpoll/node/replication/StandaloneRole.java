@@ -1,6 +1,5 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.journal.AofLoadResult;
@@ -9,6 +8,7 @@ import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.shard.ShardRole;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

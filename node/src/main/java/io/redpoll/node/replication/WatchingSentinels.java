@@ -3,6 +3,7 @@ package io.redpoll.node.replication;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.HandOverReply;
 import io.redpoll.proto.rpc.LeaseRequest;
 import io.redpoll.proto.rpc.StatusReply;
@@ -27,8 +28,6 @@ public final class WatchingSentinels {
     private static final int COUNT_MAX = 64;
 
     private static final int HOST_LENGTH_MAX = 255;
-
-    private record Address(String host, int port) {}
 
     private record Heard(Stream stream, long atNs) {}
 
@@ -66,7 +65,7 @@ public final class WatchingSentinels {
         }
     }
 
-    private final Map<Address, Heard> sentinels = new ConcurrentHashMap<>();
+    private final Map<HostAndPort, Heard> sentinels = new ConcurrentHashMap<>();
     private final MonotonicClock clock;
 
     public WatchingSentinels(MonotonicClock clock) {
@@ -75,7 +74,7 @@ public final class WatchingSentinels {
 
     /// Notes which sentinel asked for this node's state.
     void heard(Stream stream, StatusRequest request) {
-        var address = new Address(
+        var address = new HostAndPort(
                 request.getSentinel().getHost(), request.getSentinel().getPort());
         if (address.host().length() <= HOST_LENGTH_MAX
                 && (sentinels.size() < COUNT_MAX || sentinels.containsKey(address))) {

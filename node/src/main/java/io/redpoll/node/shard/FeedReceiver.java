@@ -2,10 +2,10 @@ package io.redpoll.node.shard;
 
 import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.rpc.Ack;
 import io.redpoll.proto.rpc.Frames;

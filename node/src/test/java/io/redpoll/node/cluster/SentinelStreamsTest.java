@@ -3,9 +3,9 @@ package io.redpoll.node.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.node.bus.FakeControl;
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.cluster.MapChanges;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;

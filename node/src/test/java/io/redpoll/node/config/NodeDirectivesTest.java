@@ -12,6 +12,7 @@ import io.redpoll.node.config.JournalConfig.Verify;
 import io.redpoll.node.config.OutputLimits.Limit;
 import io.redpoll.node.metrics.RedisLogFormatter;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -18,7 +19,7 @@ class MigrationTargetTest {
                 var tls = new TlsContext();
                 var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 var target = MigrationTarget.connect(
-                        new KeyMigrator.Address("127.0.0.1", server.getLocalPort()), tls, 30_000, timer);
+                        new HostAndPort("127.0.0.1", server.getLocalPort()), tls, 30_000, timer);
                 var accepted = server.accept()) {
             accepted.getOutputStream().write(("\r".repeat(5_000) + "+OK\r\n").getBytes(US_ASCII));
 

@@ -9,7 +9,8 @@ import io.redpoll.node.config.SentinelDirectives;
 import io.redpoll.node.config.Setting;
 import io.redpoll.node.config.Settings;
 import io.redpoll.platform.process.HeapBudget;
-import io.redpoll.sentinel.raft.Member;
+import io.redpoll.proto.cluster.HostAndPort;
+import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.ControlState;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -105,7 +106,7 @@ public final class LocalSettings {
     }
 
     private boolean trySet(String name, String value) {
-        if (name.equals(ANNOUNCE_IP.name()) && !new Member(value, 1).isValid()) {
+        if (name.equals(ANNOUNCE_IP.name()) && !Peer.isValidAddress(new HostAndPort(value, 1))) {
             return false;
         }
         try {

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.config;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
 import org.jspecify.annotations.Nullable;
 
@@ -7,6 +8,4 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param name the name that clients use, or `*` for every shard of the cluster
 /// @param address of `sentinel monitor`; null if the file only sets directives for a master that is defined elsewhere
-public record MasterDirectives(String name, @Nullable Address address, Settings settings) {
-    public record Address(String host, int port) {}
-}
+public record MasterDirectives(String name, @Nullable HostAndPort address, Settings settings) {}

@@ -5,9 +5,9 @@ import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.config.SentinelDirectives;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.config.TlsConfig;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -31,9 +31,9 @@ public record SentinelConfig(
         LocalSettings local,
         SentinelRewrite file,
         Path directory,
-        List<Member> peers,
-        List<Member> knownSentinels,
-        Map<String, List<MasterDirectives.Address>> knownReplicas,
+        List<HostAndPort> peers,
+        List<HostAndPort> knownSentinels,
+        Map<String, List<HostAndPort>> knownReplicas,
         ControlGroup.Timing timing,
         @Nullable String id,
         @Nullable NewClusterSize newCluster,

@@ -1,14 +1,14 @@
 package io.redpoll.sentinel.config;
 
 import com.google.common.base.Ascii;
+import io.redpoll.node.config.AddressValues;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.ConfigLines;
-import io.redpoll.node.config.HostAndPort;
 import io.redpoll.node.config.SentinelDirectives;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 public final class SentinelFile {
     private static final int PORT_MAX = 65_535;
 
-    private final List<Member> peers = new ArrayList<>();
-    private final List<Member> knownSentinels = new ArrayList<>();
+    private final List<HostAndPort> peers = new ArrayList<>();
+    private final List<HostAndPort> knownSentinels = new ArrayList<>();
     private ControlGroup.Timing timing = ControlGroup.Timing.DEFAULT;
     private @Nullable String id;
     private @Nullable NewClusterSize newCluster;
     private final Map<String, MasterDirectives> masters = new LinkedHashMap<>();
-    private final Map<String, List<MasterDirectives.Address>> knownReplicas = new LinkedHashMap<>();
+    private final Map<String, List<HostAndPort>> knownReplicas = new LinkedHashMap<>();
     private final List<String> withoutEffect = new ArrayList<>();
 
     /// Parses all lines.
@@ -107,7 +107,7 @@ public final class SentinelFile {
         if (name.equals(ControlState.EVERY_SHARD)) {
             throw new ConfigException("'*' stands for every shard of the cluster and cannot be monitored itself");
         }
-        var address = new MasterDirectives.Address(values.get(1), port(values.get(2)));
+        var address = new HostAndPort(values.get(1), port(values.get(2)));
         int quorum = Integer.parseInt(values.get(3));
         if (quorum <= 0) {
             throw new ConfigException("Quorum must be 1 or greater.");
@@ -141,8 +141,8 @@ public final class SentinelFile {
 
     private void addPeers(List<String> values) throws ConfigException {
         for (var value : values) {
-            var peer = HostAndPort.parse(value);
-            peers.add(new Member(peer.host(), port(String.valueOf(peer.port()))));
+            var peer = AddressValues.parse(value);
+            peers.add(new HostAndPort(peer.host(), port(String.valueOf(peer.port()))));
         }
     }
 
@@ -153,14 +153,14 @@ public final class SentinelFile {
         }
         // Redis writes port 0 for a sentinel whose address another one has taken.
         if (!values.get(2).equals("0")) {
-            knownSentinels.add(new Member(values.get(1), port(values.get(2))));
+            knownSentinels.add(new HostAndPort(values.get(1), port(values.get(2))));
         }
     }
 
     private void addKnownReplica(List<String> values) throws ConfigException {
         knownReplicas
                 .computeIfAbsent(values.get(0), name -> new ArrayList<>())
-                .add(new MasterDirectives.Address(values.get(1), port(values.get(2))));
+                .add(new HostAndPort(values.get(1), port(values.get(2))));
     }
 
     private static ControlGroup.Timing timing(List<String> values) throws ConfigException {

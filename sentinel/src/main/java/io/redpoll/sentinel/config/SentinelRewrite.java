@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import io.redpoll.node.config.ConfigLines;
 import io.redpoll.node.config.ConfigRewrite;
 import io.redpoll.node.config.ConfigWords;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
@@ -154,7 +155,7 @@ public final class SentinelRewrite {
     }
 
     /// The origin of the address in `sentinel monitor`.
-    public Origin origin(String master, MasterDirectives.Address address) {
+    public Origin origin(String master, HostAndPort address) {
         return origin(master, MONITOR, address.host() + " " + address.port());
     }
 

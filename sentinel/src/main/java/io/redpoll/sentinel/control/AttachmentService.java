@@ -4,6 +4,7 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.AttachmentGrpc;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.EnterReply;
@@ -16,7 +17,6 @@ import io.redpoll.proto.rpc.ReleaseReply;
 import io.redpoll.proto.rpc.ReleaseRequest;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
@@ -34,7 +34,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
     /// Held while a call asks other sentinels, because each question has a connection of its own.
     private final ReentrantLock asking = new ReentrantLock();
 
-    private volatile @Nullable Function<ReleaseRequest, Member> onRelease;
+    private volatile @Nullable Function<ReleaseRequest, HostAndPort> onRelease;
 
     public AttachmentService(ControlGroup group, RpcChannels channels) {
         this.group = group;
@@ -45,7 +45,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
     ///
     /// @param start makes this sentinel leave its group, and returns the address under which it will join the next
     ///     group
-    public void onRelease(Function<ReleaseRequest, Member> start) {
+    public void onRelease(Function<ReleaseRequest, HostAndPort> start) {
         onRelease = start;
     }
 
@@ -57,7 +57,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
             reply.setRefusal("this sentinel belongs to a node, or is starting");
         } else if (request.getGroupCount() > StateLimits.SENTINELS_MAX
                 || StateLimits.invalidField(request).isPresent()
-                || !new Member(request.getAskedHost(), 1).isValid()) {
+                || !Peer.isValidAddress(new HostAndPort(request.getAskedHost(), 1))) {
             reply.setRefusal("the request has too many addresses, or an invalid one");
         } else if (isInUse() && !isRemoved(request)) {
             reply.setRefusal("this sentinel watches masters already");
@@ -110,7 +110,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
         return isAnswered;
     }
 
-    private static GroupPeer toWire(Member member) {
+    private static GroupPeer toWire(HostAndPort member) {
         return new Peer("", member).toWire();
     }
 
@@ -130,7 +130,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
         try {
             group.keepOnly(kept);
             for (var former : group.state().sentinels()) {
-                if (!kept.contains(new Member(former.getHost(), former.getPort()))) {
+                if (!kept.contains(new HostAndPort(former.getHost(), former.getPort()))) {
                     group.propose(ControlEntry.newBuilder().setPart(former.getId()));
                 }
             }

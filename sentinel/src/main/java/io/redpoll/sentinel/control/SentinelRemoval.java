@@ -1,12 +1,12 @@
 package io.redpoll.sentinel.control;
 
 import io.redpoll.node.cluster.EmbeddedSentinel;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.StateListener;
 import io.redpoll.sentinel.state.ControlState;
 import java.io.IOException;
@@ -76,7 +76,7 @@ public final class SentinelRemoval implements StateListener {
                 return;
             }
             group.keepOnly(kept.stream()
-                    .map(sentinel -> new Member(sentinel.getHost(), sentinel.getPort()))
+                    .map(sentinel -> new HostAndPort(sentinel.getHost(), sentinel.getPort()))
                     .toList());
             for (var sentinel : group.state().sentinels()) {
                 if (!kept.contains(sentinel)) {

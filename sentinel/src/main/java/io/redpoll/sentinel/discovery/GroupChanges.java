@@ -1,6 +1,7 @@
 package io.redpoll.sentinel.discovery;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.GroupRequest;
@@ -8,7 +9,6 @@ import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         events.note("Joined the group of " + group.members().size() + " sentinels: " + group.members());
     }
 
-    private void requireReachableFrom(Member leader) throws IOException {
+    private void requireReachableFrom(HostAndPort leader) throws IOException {
         var request = GroupRequest.newBuilder().setCallBack(group.selfAsPeer().toWire());
         try {
             var failure = channels.askForGroup(leader.host(), leader.port(), request.build(), 2 * Survey.ANSWER_MS_MAX)
@@ -157,7 +157,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         var sentinels = group.state().sentinels(); // first, because a sentinel becomes a member before it gets an entry
         var members = group.agreedPeers();
         for (var sentinel : sentinels) {
-            var address = new Member(sentinel.getHost(), sentinel.getPort());
+            var address = new HostAndPort(sentinel.getHost(), sentinel.getPort());
             if (members.stream()
                     .noneMatch(peer ->
                             peer.belongsTo(sentinel.getId()) || peer.member().equals(address))) {

@@ -3,13 +3,13 @@ package io.redpoll.sentinel.discovery;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.Status;
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.channel.RpcChannels;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.failover.Authority;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class GroupDiscovery implements AutoCloseable {
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Events events;
-    private final List<Member> configured;
+    private final List<HostAndPort> configured;
     private final HelloChannels hellos;
     private final GroupChanges changes;
 
@@ -86,7 +86,7 @@ public final class GroupDiscovery implements AutoCloseable {
     public GroupDiscovery(
             Supplier<SentinelEntry> self,
             boolean isDiscovered,
-            List<Member> configured,
+            List<HostAndPort> configured,
             ControlGroup group,
             RpcChannels channels,
             TlsContext tls,
@@ -169,9 +169,9 @@ public final class GroupDiscovery implements AutoCloseable {
 
     /// Returns the answers of the sentinels that are outside the group or have moved, and of their leaders. If there is
     /// no leader here, the members are asked, too.
-    private synchronized List<GroupView> survey(List<Member> senders) throws InterruptedException {
+    private synchronized List<GroupView> survey(List<HostAndPort> senders) throws InterruptedException {
         var members = group.agreedPeers();
-        var required = new HashSet<Member>();
+        var required = new HashSet<HostAndPort>();
         var unheard = new ArrayList<>(configured);
         if (group.leader().isPresent()) {
             unheard.removeAll(group.members());

@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.discovery;
 
-import io.redpoll.sentinel.raft.Member;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.Shard;
 import java.util.Optional;
@@ -35,7 +35,8 @@ final class SentinelHello {
         if (isOfRedis(text) || !fields.matches() || Integer.parseInt(fields.group(2)) > PORT_MAX) {
             return Optional.empty();
         }
-        return Optional.of(new Peer(fields.group(3), new Member(fields.group(1), Integer.parseInt(fields.group(2)))));
+        return Optional.of(
+                new Peer(fields.group(3), new HostAndPort(fields.group(1), Integer.parseInt(fields.group(2)))));
     }
 
     static boolean isOfRedis(String text) {

@@ -1,9 +1,9 @@
 package io.redpoll.sentinel.discovery;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.sentinel.channel.RpcChannels;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import io.redpoll.sentinel.state.ControlState;
 import java.util.Collection;
@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 /// The replies of sentinels that were asked for their groups. Members are asked at once, and strangers a few at a time.
 ///
 /// @param failures the addresses at which no sentinel has accepted our login and answered
-record Survey(List<GroupView> answers, Map<Member, StatusRuntimeException> failures) {
+record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> failures) {
     /// Long, because a process that is just starting on a busy machine needs time for its first answer.
     static final int ANSWER_MS_MAX = 2_000;
 
@@ -37,15 +37,15 @@ record Survey(List<GroupView> answers, Map<Member, StatusRuntimeException> failu
     /// @param own an answer keeps only a master that this state has, too
     /// @param onAsked told on the caller's thread about each candidate that is asked
     static Survey of(
-            Collection<Member> required,
-            List<Member> candidates,
+            Collection<HostAndPort> required,
+            List<HostAndPort> candidates,
             ControlState own,
             RpcChannels channels,
-            Consumer<Member> onAsked)
+            Consumer<HostAndPort> onAsked)
             throws InterruptedException {
         var answers = new ConcurrentLinkedQueue<GroupView>();
-        var failures = new ConcurrentHashMap<Member, StatusRuntimeException>();
-        Consumer<Member> ask = address -> {
+        var failures = new ConcurrentHashMap<HostAndPort, StatusRuntimeException>();
+        Consumer<HostAndPort> ask = address -> {
             try {
                 var reply = channels.askForGroup(
                         address.host(), address.port(), GroupRequest.getDefaultInstance(), ANSWER_MS_MAX);
@@ -56,7 +56,7 @@ record Survey(List<GroupView> answers, Map<Member, StatusRuntimeException> failu
         };
         var turns = new Semaphore(STRANGERS_MAX);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Consumer<Member> askInTurn = address -> threads.execute(() -> {
+            Consumer<HostAndPort> askInTurn = address -> threads.execute(() -> {
                 try {
                     ask.accept(address);
                 } finally {

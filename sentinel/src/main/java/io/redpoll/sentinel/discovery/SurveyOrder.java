@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.discovery;
 
-import io.redpoll.sentinel.raft.Member;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -17,14 +17,14 @@ final class SurveyOrder {
     private static final int REMEMBERED_MAX = 256;
 
     /// The number of the last request to each address, oldest first.
-    private final SequencedMap<Member, Long> lastRequests = new LinkedHashMap<>();
+    private final SequencedMap<HostAndPort, Long> lastRequests = new LinkedHashMap<>();
 
     private long requestCount;
 
-    List<Member> of(Collection<Member> announced, Collection<Member> configured) {
+    List<HostAndPort> of(Collection<HostAndPort> announced, Collection<HostAndPort> configured) {
         var first = longestWaitingFirst(announced);
         var second = longestWaitingFirst(configured);
-        var order = new LinkedHashSet<Member>();
+        var order = new LinkedHashSet<HostAndPort>();
         for (int i = 0; i < Math.max(first.size(), second.size()); i++) {
             if (i < first.size()) {
                 order.add(first.get(i));
@@ -36,13 +36,13 @@ final class SurveyOrder {
         return List.copyOf(order);
     }
 
-    private List<Member> longestWaitingFirst(Collection<Member> addresses) {
+    private List<HostAndPort> longestWaitingFirst(Collection<HostAndPort> addresses) {
         var sorted = new ArrayList<>(addresses);
         sorted.sort(Comparator.comparing(address -> lastRequests.getOrDefault(address, 0L)));
         return sorted;
     }
 
-    void noteAsked(Member address) {
+    void noteAsked(HostAndPort address) {
         lastRequests.putLast(address, ++requestCount);
         if (lastRequests.size() > REMEMBERED_MAX) {
             lastRequests.pollFirstEntry();

@@ -1,11 +1,11 @@
 package io.redpoll.sentinel.failover;
 
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -76,20 +76,20 @@ final class EarlyRaftElection {
         return isUrgent;
     }
 
-    private static List<Member> addresses(List<SentinelEntry> sentinels) {
+    private static List<HostAndPort> addresses(List<SentinelEntry> sentinels) {
         return sentinels.stream()
-                .map(sentinel -> new Member(sentinel.getHost(), sentinel.getPort()))
+                .map(sentinel -> new HostAndPort(sentinel.getHost(), sentinel.getPort()))
                 .toList();
     }
 
-    private boolean isFirstExcept(List<Member> crashed) {
+    private boolean isFirstExcept(List<HostAndPort> crashed) {
         return group.members().stream()
                 .filter(member -> !crashed.contains(member))
                 .limit(1)
                 .anyMatch(group.self()::equals);
     }
 
-    private void replace(Member leader, Predicate<Member> isSuitable, String reason) {
+    private void replace(HostAndPort leader, Predicate<HostAndPort> isSuitable, String reason) {
         Thread.ofVirtual().name("election").start(() -> {
             try {
                 group.startElection(leader, isSuitable)

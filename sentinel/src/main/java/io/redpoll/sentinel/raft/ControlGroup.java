@@ -2,6 +2,7 @@ package io.redpoll.sentinel.raft;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Channel;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlOutcome;
@@ -60,7 +61,7 @@ public final class ControlGroup implements AutoCloseable {
 
     private final RaftDirectory directory;
     private final PeerServer peerServer;
-    private final Function<Member, Channel> channels;
+    private final Function<HostAndPort, Channel> channels;
     private final Timing timing;
     private final ShownState shown = new ShownState();
 
@@ -77,7 +78,7 @@ public final class ControlGroup implements AutoCloseable {
     /// One permit for each change of the group that is still allowed.
     private final Semaphore groupChanges;
 
-    private volatile Member self;
+    private volatile HostAndPort self;
 
     /// Null before the start, and for a moment during a move.
     private volatile @Nullable RaftInstance instance;
@@ -97,15 +98,19 @@ public final class ControlGroup implements AutoCloseable {
     /// @param peerServer the server on which the group offers its service
     /// @param channels returns the channel to another sentinel
     public ControlGroup(
-            Path directory, Member self, PeerServer peerServer, Function<Member, Channel> channels, Timing timing) {
+            Path directory,
+            HostAndPort self,
+            PeerServer peerServer,
+            Function<HostAndPort, Channel> channels,
+            Timing timing) {
         this(directory, self, peerServer, channels, timing, GROUP_CHANGES_OF_PROCESS);
     }
 
     ControlGroup(
             Path directory,
-            Member self,
+            HostAndPort self,
             PeerServer peerServer,
-            Function<Member, Channel> channels,
+            Function<HostAndPort, Channel> channels,
             Timing timing,
             Semaphore groupChanges) {
         this.groupChanges = groupChanges;
@@ -124,15 +129,15 @@ public final class ControlGroup implements AutoCloseable {
     /// @param founders the first members of the group, this one included; the same on every sentinel
     /// @param existing the members of a group that this sentinel must enter; empty if it is a founder or has data
     /// @throws IOException also if there are too many members, or this process has met too many
-    public synchronized void start(List<Member> founders, List<Peer> existing) throws IOException {
-        var first = existing.isEmpty() ? Member.founders(founders) : existing;
+    public synchronized void start(List<HostAndPort> founders, List<Peer> existing) throws IOException {
+        var first = existing.isEmpty() ? Peer.founders(founders) : existing;
         if (directory.hasData()) {
             RaftIds.PROCESS.admitAll(first);
             open(directory.peerId(), first, /* isKnown= */ true);
         } else {
             var id = existing.isEmpty()
-                    ? self.founder().id()
-                    : unique(self.founder().id());
+                    ? Peer.founder(self).id()
+                    : unique(Peer.founder(self).id());
             RaftMessages.checkMemberCount(first.size());
             RaftIds.PROCESS.admitAll(first);
             RaftIds.PROCESS.admit(id);
@@ -366,7 +371,7 @@ public final class ControlGroup implements AutoCloseable {
     /// mistake the new peer for the old one, including its votes.
     ///
     /// @throws IOException if the group did not agree, for instance because it has no majority
-    public static void retire(List<Peer> existing, Predicate<Peer> former, Function<Member, Channel> channels)
+    public static void retire(List<Peer> existing, Predicate<Peer> former, Function<HostAndPort, Channel> channels)
             throws IOException {
         var others = existing.stream().filter(former.negate()).toList();
         if (others.size() == existing.size()) {
@@ -382,7 +387,7 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if some of the kept members are not in the group, if the group did not agree, or if
     ///     another call is in progress
-    public void keepOnly(List<Member> kept) throws IOException {
+    public void keepOnly(List<HostAndPort> kept) throws IOException {
         if (!removing.tryLock()) {
             throw new IOException("another removal of members is in progress");
         }
@@ -393,7 +398,7 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
-    private void removeAllBut(List<Member> kept) throws IOException {
+    private void removeAllBut(List<HostAndPort> kept) throws IOException {
         var existing = peers();
         var next =
                 existing.stream().filter(peer -> kept.contains(peer.member())).toList();
@@ -435,7 +440,7 @@ public final class ControlGroup implements AutoCloseable {
         return shown.state();
     }
 
-    public Member self() {
+    public HostAndPort self() {
         return self;
     }
 
@@ -446,12 +451,12 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Changes the address at which the others reach this sentinel.
-    public void announce(Member address) {
+    public void announce(HostAndPort address) {
         self = address;
         moved(selfAsPeer());
     }
 
-    public List<Member> members() {
+    public List<HostAndPort> members() {
         return peers().stream().map(Peer::member).toList();
     }
 
@@ -510,7 +515,7 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// The group's leader, if this sentinel knows it.
-    public Optional<Member> leader() {
+    public Optional<HostAndPort> leader() {
         return leaderAsPeer().map(Peer::member);
     }
 
@@ -531,12 +536,13 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @return the candidate; empty if the other members are no majority
     /// @throws IOException if the candidate does not answer, or if this member is closing
-    public Optional<Member> startElection(Member leader) throws IOException {
+    public Optional<HostAndPort> startElection(HostAndPort leader) throws IOException {
         return startElection(leader, _ -> true);
     }
 
-    /// Like [#startElection(Member)], as if only the suitable members answered.
-    public Optional<Member> startElection(Member leader, Predicate<Member> isSuitable) throws IOException {
+    /// Like [#startElection(HostAndPort)], as if only the suitable members answered.
+    public Optional<HostAndPort> startElection(HostAndPort leader, Predicate<HostAndPort> isSuitable)
+            throws IOException {
         var former = configured().stream()
                 .filter(peer -> peer.member().equals(leader))
                 .findFirst();
@@ -555,7 +561,7 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @return the new leader; empty if there is none in time, or if the other members are no majority
     /// @throws IOException if this member is closing
-    public Optional<Member> handOverLeadership() throws IOException {
+    public Optional<HostAndPort> handOverLeadership() throws IOException {
         long beganNs = System.nanoTime();
         var own = selfAsPeer();
         while (true) {
@@ -575,7 +581,7 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
-    private LeaderReplacement replacementOf(Peer leader, Predicate<Member> isSuitable) throws IOException {
+    private LeaderReplacement replacementOf(Peer leader, Predicate<HostAndPort> isSuitable) throws IOException {
         return new LeaderReplacement(instance().transport, selfAsPeer(), configured(), leader, isSuitable);
     }
 

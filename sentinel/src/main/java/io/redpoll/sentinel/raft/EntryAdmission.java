@@ -2,6 +2,7 @@ package io.redpoll.sentinel.raft;
 
 import io.redpoll.platform.process.MeasuredHeap;
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.ParsedSize;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -195,7 +196,7 @@ final class EntryAdmission {
     /// Whether no member has the sentinel's address. A node would never replace a removed sentinel that the
     /// map lists again. A member that has moved retries until the leader knows its new address.
     private boolean isRemoved(SentinelEntry joining) throws IOException {
-        var address = new Member(joining.getHost(), joining.getPort());
+        var address = new HostAndPort(joining.getHost(), joining.getPort());
         return server.getDivision(RaftInstance.GROUP).getRaftConf().getCurrentPeers().stream()
                 .map(Peer::of)
                 .map(withPresentAddress)

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.raft;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 /// @param members all members, with the leader
 /// @param isSuitable which members may succeed it; they must be a majority
 record LeaderReplacement(
-        RaftTransport transport, Peer self, List<Peer> members, Peer leader, Predicate<Member> isSuitable) {
+        RaftTransport transport, Peer self, List<Peer> members, Peer leader, Predicate<HostAndPort> isSuitable) {
     /// A member with the last entry of its log.
     record Candidate(Peer peer, TermIndexProto last) {}
 

@@ -1,5 +1,6 @@
 package io.redpoll.sentinel.raft;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -125,7 +126,8 @@ final class LogCheck {
                     .getConfigurationEntry()
                     .getPeersList();
             require(!members.isEmpty());
-            members.forEach(member -> require(Member.parse(member.getAddress()).port() > 0));
+            members.forEach(
+                    member -> require(HostAndPort.parse(member.getAddress()).port() > 0));
         }
     }
 

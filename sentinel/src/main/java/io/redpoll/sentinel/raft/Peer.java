@@ -1,7 +1,10 @@
 package io.redpoll.sentinel.raft;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.GroupPeer;
 import io.redpoll.sentinel.state.StateLimits;
+import java.util.LinkedHashMap;
+import java.util.List;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 
@@ -9,9 +12,34 @@ import org.apache.ratis.protocol.RaftPeerId;
 ///
 /// @param id the Raft peer id, which belongs to a data directory. A sentinel that has lost its data gets a new id, so
 ///     that it does not vote again under an id whose earlier votes it has forgotten.
-public record Peer(String id, Member member) {
+public record Peer(String id, HostAndPort member) {
+    /// The length of the longest DNS name. It leaves room for the suffixes of a valid Raft id.
+    private static final int HOST_LENGTH_IN_ID_MAX = 255;
+
+    /// The peer of a founding member of the group. Its id has no colon, because the names of JMX beans must not contain
+    /// one.
+    static Peer founder(HostAndPort member) {
+        var name = member.host().substring(0, Math.min(member.host().length(), HOST_LENGTH_IN_ID_MAX));
+        return new Peer(name.replace(':', '.') + "_" + member.port(), member);
+    }
+
+    /// The peers of the founding members. Of members that get the same id, the first one counts.
+    static List<Peer> founders(List<HostAndPort> members) {
+        var byId = new LinkedHashMap<String, Peer>();
+        members.stream().map(Peer::founder).forEach(peer -> byId.putIfAbsent(peer.id(), peer));
+        return List.copyOf(byId.values());
+    }
+
+    /// Whether the address of a sentinel can be saved and read again.
+    public static boolean isValidAddress(HostAndPort member) {
+        return member.port() > 0
+                && member.port() <= StateLimits.PORT_MAX
+                && member.host().length() <= StateLimits.TEXT_LENGTH_MAX
+                && member.host().chars().noneMatch(Character::isISOControl);
+    }
+
     public static Peer of(GroupPeer peer) {
-        return new Peer(peer.getId(), new Member(peer.getHost(), peer.getPort()));
+        return new Peer(peer.getId(), new HostAndPort(peer.getHost(), peer.getPort()));
     }
 
     /// Whether this is a sentinel that has found its group by discovery, under its present or a former Raft id.
@@ -21,7 +49,7 @@ public record Peer(String id, Member member) {
 
     /// Whether the id and the address from another process may be kept.
     public boolean isValid() {
-        return id.length() <= StateLimits.TEXT_LENGTH_MAX && member.isValid();
+        return id.length() <= StateLimits.TEXT_LENGTH_MAX && Peer.isValidAddress(member);
     }
 
     public GroupPeer toWire() {
@@ -33,7 +61,7 @@ public record Peer(String id, Member member) {
     }
 
     static Peer of(RaftPeer peer) {
-        return new Peer(peer.getId().toString(), Member.parse(peer.getAddress()));
+        return new Peer(peer.getId().toString(), HostAndPort.parse(peer.getAddress()));
     }
 
     RaftPeerId raftId() {

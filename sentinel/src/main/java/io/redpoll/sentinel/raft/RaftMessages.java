@@ -3,6 +3,7 @@ package io.redpoll.sentinel.raft;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.Descriptors.DescriptorValidationException;
 import com.google.protobuf.Descriptors.FileDescriptor;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -156,7 +157,7 @@ final class RaftMessages {
     }
 
     private static boolean isAddress(String text) {
-        return text.matches(".*:[0-9]{1,5}") && Member.parse(text).isValid();
+        return text.matches(".*:[0-9]{1,5}") && Peer.isValidAddress(HostAndPort.parse(text));
     }
 
     static void checkId(ByteString id) throws IOException {

@@ -6,6 +6,7 @@ import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.platform.time.GrowingTimeout;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerErrors;
 import io.redpoll.proto.rpc.RaftGrpc;
 import io.redpoll.proto.rpc.RaftRequest;
@@ -64,16 +65,16 @@ final class RaftTransport implements RaftServerRpc {
     /// One permit for each byte of the snapshots that are being sent.
     private final Semaphore snapshotCopies = new Semaphore(SNAPSHOT_BYTES_MAX, true);
 
-    private final Function<Member, Channel> channels;
+    private final Function<HostAndPort, Channel> channels;
     private final int serverMsMax;
-    private final Map<String, Member> stored = new ConcurrentHashMap<>();
-    private final Map<String, Member> moved = new ConcurrentHashMap<>();
+    private final Map<String, HostAndPort> stored = new ConcurrentHashMap<>();
+    private final Map<String, HostAndPort> moved = new ConcurrentHashMap<>();
     private final Map<String, GrowingTimeout> followerTimeouts = new ConcurrentHashMap<>();
     private volatile @Nullable RaftService own;
     private volatile long askedForVoteAtNs = System.nanoTime();
 
     /// @param serverMsMax the timeout for votes, and the usual one for log entries
-    RaftTransport(Function<Member, Channel> channels, int serverMsMax) {
+    RaftTransport(Function<HostAndPort, Channel> channels, int serverMsMax) {
         this.channels = channels;
         this.serverMsMax = serverMsMax;
     }

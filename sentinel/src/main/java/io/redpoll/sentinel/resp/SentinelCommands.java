@@ -12,6 +12,7 @@ import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.platform.bytes.Glob;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -23,7 +24,6 @@ import io.redpoll.sentinel.ControlPlane;
 import io.redpoll.sentinel.config.LocalSettings;
 import io.redpoll.sentinel.config.MasterDirectives;
 import io.redpoll.sentinel.config.SentinelConfig;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
@@ -399,7 +399,7 @@ public final class SentinelCommands implements Family {
     /// Replies with an array of `host:port`. Redis has no such subcommand.
     void peers(Call call) {
         var leader = plane.group().leader();
-        List<Member> members = new ArrayList<>(plane.group().members());
+        List<HostAndPort> members = new ArrayList<>(plane.group().members());
         leader.ifPresent(first -> {
             members.remove(first);
             members.addFirst(first);

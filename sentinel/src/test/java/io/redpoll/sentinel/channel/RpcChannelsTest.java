@@ -3,10 +3,10 @@ package io.redpoll.sentinel.channel;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.sentinel.PeerPort;
 import io.redpoll.sentinel.TestChannels;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.Rotates;
 import io.redpoll.testing.Tier;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class RpcChannelsTest {
     private static final int CALLERS = 8;
 
-    private final Member peer = new Member("127.0.0.1", Ports.take(1));
+    private final HostAndPort peer = new HostAndPort("127.0.0.1", Ports.take(1));
 
     /// Ratis waits for such callers when it closes, so the sentinel would never stop.
     @Test

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.ConfigLines;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,10 +69,11 @@ class SentinelFileTest {
         assertEquals("example", config.announceHost());
         assertEquals(5010, config.announcePort());
         assertEquals(
-                List.of(new Member("a", 5000), new Member("b", 5001), new Member("2001:db8::1", 5002)), config.peers());
+                List.of(new HostAndPort("a", 5000), new HostAndPort("b", 5001), new HostAndPort("2001:db8::1", 5002)),
+                config.peers());
         assertEquals(new ControlGroup.Timing(150, 300), config.timing());
         var master = config.masters().get(0);
-        assertEquals(new MasterDirectives.Address("127.0.0.1", 6379), master.address());
+        assertEquals(new HostAndPort("127.0.0.1", 6379), master.address());
         assertEquals(2, master.settings().getQuorum());
         assertEquals(900, master.settings().getDownAfterMs());
         assertEquals(9000, master.settings().getFailoverTimeoutMs());
@@ -134,11 +135,11 @@ class SentinelFileTest {
                 sentinel known-sentinel m 10.0.0.3 0 2625c77b198b653d4fd7cf34d865600275980f02
                 sentinel current-epoch 4
                 """));
-        assertEquals(List.of(new Member("10.0.0.2", 26_379)), config.knownSentinels());
+        assertEquals(List.of(new HostAndPort("10.0.0.2", 26_379)), config.knownSentinels());
         assertEquals(
                 List.of(6380, 6381),
                 config.knownReplicas().getOrDefault("m", List.of()).stream()
-                        .map(MasterDirectives.Address::port)
+                        .map(HostAndPort::port)
                         .toList());
         assertEquals(
                 List.of("databases", "syslog-enabled", "loadmodule"),

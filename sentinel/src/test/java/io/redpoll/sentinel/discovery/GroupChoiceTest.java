@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.GroupReply;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.raft.Peer;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /// Each sentinel is named by a letter, which is also its host, its id and the beginning of its Raft id.
 class GroupChoiceTest {
     private static Peer peer(char name) {
-        return new Peer(name + "_1", new Member(String.valueOf(name), 1));
+        return new Peer(name + "_1", new HostAndPort(String.valueOf(name), 1));
     }
 
     /// The view of the first member, which knows no leader.

@@ -3,7 +3,7 @@ package io.redpoll.sentinel.discovery;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.sentinel.raft.Member;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.sentinel.raft.Peer;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -12,12 +12,12 @@ class SenderSampleTest {
     @Test
     void laterAndMoreFrequentSendersDoNotCrowdOutARealOne() {
         var sample = new SenderSample(new SplittableRandom(1));
-        var real = new Peer("real", new Member("real", 1));
+        var real = new Peer("real", new HostAndPort("real", 1));
         int takenCount = 0;
         for (int round = 0; round < 100; round++) {
             sample.add(real);
             for (int i = 0; i < 1_000; i++) {
-                sample.add(new Peer("forged", new Member("forged", i % (2 * SenderSample.SENDERS_MAX))));
+                sample.add(new Peer("forged", new HostAndPort("forged", i % (2 * SenderSample.SENDERS_MAX))));
             }
             var taken = sample.take();
             assertEquals(SenderSample.SENDERS_MAX, taken.size());

@@ -2,16 +2,17 @@ package io.redpoll.sentinel.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.sentinel.raft.Member;
+import io.redpoll.proto.cluster.HostAndPort;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class SurveyOrderTest {
     private final SurveyOrder order = new SurveyOrder();
-    private final Member real = new Member("real", 1);
-    private final List<Member> dead =
-            IntStream.range(1, 20).mapToObj(port -> new Member("dead", port)).toList();
+    private final HostAndPort real = new HostAndPort("real", 1);
+    private final List<HostAndPort> dead = IntStream.range(1, 20)
+            .mapToObj(port -> new HostAndPort("dead", port))
+            .toList();
 
     @Test
     void theAddressThatHasWaitedLongestIsFirst() {

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.StatusRuntimeException;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.GroupRequest;
 import io.redpoll.sentinel.TestChannels;
 import io.redpoll.sentinel.channel.RpcChannels;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Ports;
 import java.io.IOException;
@@ -37,7 +37,7 @@ class SurveyTest {
 
     @Test
     void silentCandidatesAreAskedAFewAtATime() throws Exception {
-        var candidates = new ArrayList<Member>();
+        var candidates = new ArrayList<HostAndPort>();
         for (int i = 0; i < 8; i++) {
             candidates.add(silentServer());
         }
@@ -51,7 +51,7 @@ class SurveyTest {
 
     @Test
     void allRequiredAddressesAreAsked() throws InterruptedException {
-        var required = Stream.generate(() -> new Member("127.0.0.1", Ports.take()))
+        var required = Stream.generate(() -> new HostAndPort("127.0.0.1", Ports.take()))
                 .limit(10)
                 .toList();
 
@@ -78,9 +78,9 @@ class SurveyTest {
         assertTrue(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs) >= (long) turnCount * deadlineMs);
     }
 
-    private Member silentServer() throws IOException {
+    private HostAndPort silentServer() throws IOException {
         var listener = new ServerSocket(Ports.take(), 100, InetAddress.getLoopbackAddress());
         listeners.add(listener);
-        return new Member("127.0.0.1", listener.getLocalPort());
+        return new HostAndPort("127.0.0.1", listener.getLocalPort());
     }
 }

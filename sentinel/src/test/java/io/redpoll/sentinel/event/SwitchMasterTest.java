@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.Appoint;
 import io.redpoll.proto.rpc.ControlEntry;
@@ -13,7 +14,6 @@ import io.redpoll.proto.rpc.Monitor;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.raft.ControlGroup;
-import io.redpoll.sentinel.raft.Member;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SwitchMasterTest {
     private static final int MASTER = 6379;
     private static final int REPLICA = 6380;
-    private static final Member SELF = new Member("127.0.0.1", Ports.take(3));
+    private static final HostAndPort SELF = new HostAndPort("127.0.0.1", Ports.take(3));
 
     @TempDir
     Path directory;

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.grpc.Status;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.PeerPort;
@@ -47,7 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ControlGroupTest {
-    private static final Member SELF = new Member("127.0.0.1", Ports.take(3));
+    private static final HostAndPort SELF = new HostAndPort("127.0.0.1", Ports.take(3));
     private static final String LOG_WRITER_STARTS = "SegmentedRaftLogWorker.runWorker";
 
     @TempDir
@@ -57,7 +58,7 @@ class ControlGroupTest {
     @Test
     void groupWithTooManyFoundersIsRefused() throws Exception {
         var founders = IntStream.range(0, 385)
-                .mapToObj(i -> i == 0 ? SELF : new Member("127.0.0.1", i))
+                .mapToObj(i -> i == 0 ? SELF : new HostAndPort("127.0.0.1", i))
                 .toList();
         try (var port = new PeerPort(SELF);
                 var group =
@@ -72,7 +73,7 @@ class ControlGroupTest {
     @Test
     void membersWithIpv6AddressesElectALeader() throws Exception {
         assumeTrue(NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1")) != null, "there is no IPv6");
-        var members = List.of(new Member("::1", Ports.take(3)), new Member("::1", Ports.take(3)));
+        var members = List.of(new HostAndPort("::1", Ports.take(3)), new HostAndPort("::1", Ports.take(3)));
         try (var first = new TestMember(directory, members.get(0), members);
                 var second = new TestMember(directory, members.get(1), members)) {
             Await.until("one leads", () -> first.group.leads() || second.group.leads());
@@ -82,11 +83,11 @@ class ControlGroupTest {
     @Test
     @Tag("slow")
     void leaderWhoseDiskHangsIsReplaced() throws Exception {
-        var members = Stream.generate(() -> new Member("127.0.0.1", Ports.take(3)))
+        var members = Stream.generate(() -> new HostAndPort("127.0.0.1", Ports.take(3)))
                 .limit(3)
                 .toList();
         var diskWorks = new CompletableFuture<Boolean>();
-        var hangingId = members.getFirst().founder().raftId();
+        var hangingId = Peer.founder(members.getFirst()).raftId();
         CodeInjectionForTesting.put(LOG_WRITER_STARTS, (id, _, _) -> hangingId.equals(id) && diskWorks.join());
         try (var hanging = new TestMember(directory, members.get(0), members);
                 var second = new TestMember(directory, members.get(1), members, ControlGroupTest::cutOff);
@@ -107,10 +108,10 @@ class ControlGroupTest {
     @Test
     @Tag("slow")
     void memberThatHasMissedItsRemovalNoticesIt() throws Exception {
-        var members = Stream.generate(() -> new Member("127.0.0.1", Ports.take(3)))
+        var members = Stream.generate(() -> new HostAndPort("127.0.0.1", Ports.take(3)))
                 .limit(3)
                 .toList();
-        Consumer<Member> withoutFirst = recipient -> {
+        Consumer<HostAndPort> withoutFirst = recipient -> {
             if (recipient.equals(members.getFirst())) {
                 cutOff(recipient);
             }
@@ -133,7 +134,7 @@ class ControlGroupTest {
     /// SENTINEL CONFIG SET announce-ip adds such a founder at the next start.
     @Test
     void foundersWithTheSameIdCountOnce() throws Exception {
-        try (var member = new TestMember(directory, SELF, List.of(SELF, new Member("127:0:0:1", SELF.port())))) {
+        try (var member = new TestMember(directory, SELF, List.of(SELF, new HostAndPort("127:0:0:1", SELF.port())))) {
             Await.until("it leads", member.group::leads);
         }
     }
@@ -170,7 +171,7 @@ class ControlGroupTest {
                     throw new AssertionError();
                 },
                 1);
-        var elsewhere = new Member("elsewhere", 1);
+        var elsewhere = new HostAndPort("elsewhere", 1);
         var member = new Peer("0", SELF);
         for (int i = 0; i <= RaftTransport.MOVES_MAX; i++) {
             transport.forgetMovesIfMany(() -> List.of(member));
@@ -186,8 +187,8 @@ class ControlGroupTest {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
             Await.until("it leads", group::leads);
-            var outdated = List.of(SELF.founder(), new Member("127.0.0.1", 1).founder());
-            assertThrows(IOException.class, () -> group.changeMembers(outdated, List.of(SELF.founder())));
+            var outdated = List.of(Peer.founder(SELF), Peer.founder(new HostAndPort("127.0.0.1", 1)));
+            assertThrows(IOException.class, () -> group.changeMembers(outdated, List.of(Peer.founder(SELF))));
         }
     }
 
@@ -214,7 +215,7 @@ class ControlGroupTest {
     @Test
     @Tag("slow")
     void proposalToASlowLeaderIsAwaitedInsteadOfRepeated() throws Exception {
-        var other = new Member("127.0.0.1", Ports.take());
+        var other = new HostAndPort("127.0.0.1", Ports.take());
         try (var leader = new TestMember(directory, SELF, List.of(SELF));
                 var proposer = new TestMember(directory, other, List.of(other))) {
             Await.until("it leads", leader.group::leads);
@@ -223,7 +224,7 @@ class ControlGroupTest {
                 assertEquals(1, requests.incrementAndGet(), "requests");
                 assertDoesNotThrow(() -> Thread.sleep(1_200));
             };
-            proposer.group.commitIn(SELF.founder(), joining("a"));
+            proposer.group.commitIn(Peer.founder(SELF), joining("a"));
             assertEquals(1, leader.group.state().sentinels().size());
         }
     }
@@ -231,7 +232,7 @@ class ControlGroupTest {
     @Test
     @Needs(TIME)
     void proposalWithoutAMajorityFailsInPlainWords() throws Exception {
-        var down = new Member("127.0.0.1", Ports.take());
+        var down = new HostAndPort("127.0.0.1", Ports.take());
         try (var member = new TestMember(directory, SELF, List.of(SELF, down))) {
             var failure = assertThrows(IOException.class, member.group::catchUp);
             var text = String.valueOf(failure.getMessage());
@@ -244,9 +245,9 @@ class ControlGroupTest {
     void followerWithAnOlderLogMakesTheOtherFollowerTheCandidate() throws Exception {
         int port = Ports.take(3);
         var members = IntStream.range(port, port + 3)
-                .mapToObj(each -> new Member("127.0.0.1", each))
+                .mapToObj(each -> new HostAndPort("127.0.0.1", each))
                 .toList();
-        Consumer<Member> withoutFirst = to -> {
+        Consumer<HostAndPort> withoutFirst = to -> {
             if (to.equals(members.getFirst())) {
                 cutOff(to);
             }
@@ -403,18 +404,18 @@ class ControlGroupTest {
     @Test
     @Needs(TIME)
     void candidateTriesAgainAfterItCouldNotSaveItsVote() throws Exception {
-        var other = new Member("127.0.0.1", Ports.take());
+        var other = new HostAndPort("127.0.0.1", Ports.take());
         var members = List.of(SELF, other);
         var files =
                 new RaftDirectory(directory.resolve("sentinel-" + SELF.port()).resolve("raft"));
         var temporaryVote = new File(RaftDirectory.voteFile(files.groupDirectory()) + ".tmp");
         var isBlocked = new AtomicBoolean();
-        Consumer<Member> blockFirstVote = _ -> {
+        Consumer<HostAndPort> blockFirstVote = _ -> {
             if (!isBlocked.get()) {
                 isBlocked.set(temporaryVote.mkdir());
             }
         };
-        Consumer<Member> neverAsk = _ -> {
+        Consumer<HostAndPort> neverAsk = _ -> {
             throw Status.UNAVAILABLE.asRuntimeException();
         };
         try (var _ = new TestMember(directory, other, members, neverAsk);
@@ -465,10 +466,10 @@ class ControlGroupTest {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             member.group.propose(joining("a"));
         }
-        var other = new Member("127.0.0.1", Ports.take());
+        var other = new HostAndPort("127.0.0.1", Ports.take());
         try (var leader = new TestMember(directory, SELF, List.of(SELF));
                 var added = new TestMember(directory, other, List.of(SELF))) {
-            added.group.changeMembers(List.of(SELF.founder()), List.of(SELF.founder(), other.founder()));
+            added.group.changeMembers(List.of(Peer.founder(SELF)), List.of(Peer.founder(SELF), Peer.founder(other)));
             added.group.catchUp();
             assertNotNull(added.group.division().getStateMachine().getLatestSnapshot());
             assertEquals(leader.group.state().snapshot(), added.group.state().snapshot());
@@ -493,14 +494,14 @@ class ControlGroupTest {
                     List.of("member"),
                     group.state().sentinels().stream().map(SentinelEntry::getId).toList());
 
-            group.announce(new Member(SELF.host(), 3));
+            group.announce(new HostAndPort(SELF.host(), 3));
             group.propose(
                     ControlEntry.newBuilder().setJoin(entry.setId("member").setPort(3)));
             assertEquals(List.of(entry.build()), group.state().sentinels(), "a member may change its address");
         }
     }
 
-    private static void cutOff(Member recipient) {
+    private static void cutOff(HostAndPort recipient) {
         throw Status.UNAVAILABLE.withDescription("no route to " + recipient).asRuntimeException();
     }
 

@@ -4,6 +4,7 @@ import static io.redpoll.testing.Need.PROCESS;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.platform.process.MeasuredHeap;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Merge;
 import io.redpoll.proto.rpc.Settings;
@@ -33,7 +34,7 @@ class EntryAdmissionTest {
         private FullHeap() {}
 
         static void main(String[] arguments) throws IOException {
-            var self = new Member("127.0.0.1", Integer.parseInt(arguments[1]));
+            var self = new HostAndPort("127.0.0.1", Integer.parseInt(arguments[1]));
             var merge = Merge.newBuilder();
             var settings = Settings.newBuilder().setAuthPass("x".repeat(4_000));
             for (int i = 0; i < 40; i++) {
@@ -43,7 +44,7 @@ class EntryAdmissionTest {
             try (var member = new TestMember(Path.of(arguments[0]), self, List.of(self));
                     var client = new GroupClient(new RaftTransport(member::channel, 10_000))) {
                 Await.until("it leads", member.group::leads);
-                var members = List.of(self.founder());
+                var members = List.of(Peer.founder(self));
                 client.submit(members, GroupClient.noChange());
                 var kept = new ConcurrentLinkedQueue<byte[]>();
                 while (MeasuredHeap.hasRoom(-1 << 20)) {

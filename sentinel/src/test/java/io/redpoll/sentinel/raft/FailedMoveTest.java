@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.redpoll.node.tls.TlsContext;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.Monitor;
 import io.redpoll.proto.rpc.SentinelEntry;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FailedMoveTest {
-    private final Member self = new Member("127.0.0.1", Ports.take());
+    private final HostAndPort self = new HostAndPort("127.0.0.1", Ports.take());
     private final SentinelEntry entry = SentinelEntry.newBuilder()
             .setId("a".repeat(40))
             .setHost(self.host())

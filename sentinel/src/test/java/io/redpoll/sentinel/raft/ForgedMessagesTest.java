@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.platform.time.MonotonicClock;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
 import io.redpoll.proto.rpc.SentinelEntry;
@@ -50,8 +51,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ForgedMessagesTest {
     private static final ByteString CLIENT = ClientId.randomId().toByteString();
 
-    private final Member self = new Member("127.0.0.1", Ports.take());
-    private final Member leader = new Member("127.0.0.1", 1);
+    private final HostAndPort self = new HostAndPort("127.0.0.1", Ports.take());
+    private final HostAndPort leader = new HostAndPort("127.0.0.1", 1);
     private TestMember member;
     private RaftTransport forger;
 
@@ -59,7 +60,7 @@ class ForgedMessagesTest {
     void start(@TempDir Path directory) throws IOException {
         member = new TestMember(directory, self, List.of(self, leader));
         forger = new RaftTransport(member::channel, 30_000);
-        forger.moved(self.founder());
+        forger.moved(Peer.founder(self));
     }
 
     @AfterEach
@@ -214,7 +215,7 @@ class ForgedMessagesTest {
                 .setServersInNewConf(List.of())
                 .build();
         var request = new SetConfigurationRequest(
-                ClientId.randomId(), self.founder().raftId(), RaftInstance.GROUP, 1, arguments);
+                ClientId.randomId(), Peer.founder(self).raftId(), RaftInstance.GROUP, 1, arguments);
         assertRefused("list of members", () -> forger.send(request, 30_000, 0));
     }
 
@@ -394,15 +395,15 @@ class ForgedMessagesTest {
     private RaftRpcRequestProto.Builder header() {
         return RaftRpcRequestProto.newBuilder()
                 .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftInstance.GROUP.toByteString()))
-                .setRequestorId(leader.founder().raftId().toByteString())
-                .setReplyId(self.founder().raftId().toByteString());
+                .setRequestorId(Peer.founder(leader).raftId().toByteString())
+                .setReplyId(Peer.founder(self).raftId().toByteString());
     }
 
     private LogEntryProto.Builder members() {
         return LogEntryProto.newBuilder()
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder()
-                        .addPeers(leader.founder().toRaft().getRaftPeerProto())
-                        .addPeers(self.founder().toRaft().getRaftPeerProto()));
+                        .addPeers(Peer.founder(leader).toRaft().getRaftPeerProto())
+                        .addPeers(Peer.founder(self).toRaft().getRaftPeerProto()));
     }
 
     private static LogEntryProto.Builder change(ControlEntry.Builder entry) {

@@ -11,6 +11,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.RaftReply;
 import java.io.IOException;
 import java.util.List;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class GroupClientTest {
     @Test
     void onlyAFewSuggestedLeadersOutsideTheGroupAreAsked() {
-        Set<Member> asked = ConcurrentHashMap.newKeySet();
+        Set<HostAndPort> asked = ConcurrentHashMap.newKeySet();
         var transport = new RaftTransport(
                 member -> {
                     asked.add(member);
@@ -69,7 +70,7 @@ class GroupClientTest {
 
     /// All have the same id, so that only their addresses differ.
     private static Peer peer(int port) {
-        return new Peer(port == 1 ? "first" : "other", new Member("127.0.0.1", port));
+        return new Peer(port == 1 ? "first" : "other", new HostAndPort("127.0.0.1", port));
     }
 
     /// Answers each request with the address of a leader.

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.UnknownFieldSet;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.testing.Await;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A sentinel in a group with newer ones, during an update.
 @Tag("slow")
 class NewerEntryTest {
-    private static final Member SELF = new Member("127.0.0.1", Ports.take(3));
+    private static final HostAndPort SELF = new HostAndPort("127.0.0.1", Ports.take(3));
 
     @TempDir
     Path directory;
@@ -47,7 +48,7 @@ class NewerEntryTest {
                             + " Update all sentinels first",
                     refusal.getReason());
             try (var client = new GroupClient(new RaftTransport(member::channel, 1_000))) {
-                client.submit(List.of(SELF.founder()), entry);
+                client.submit(List.of(Peer.founder(SELF)), entry);
                 assertTrue(group.propose(join).getAccepted(), "the leader keeps such an entry out of the log");
 
                 // A newer leader would let it in.

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,10 +41,10 @@ class RaftMessagesTest {
 
     @Test
     void founderWithTheLongestHostHasAValidId() {
-        var member = new Member("a".repeat(StateLimits.TEXT_LENGTH_MAX), StateLimits.PORT_MAX);
+        var member = new HostAndPort("a".repeat(StateLimits.TEXT_LENGTH_MAX), StateLimits.PORT_MAX);
 
-        assertTrue(member.isValid());
-        assertTrue(member.founder().isValid());
+        assertTrue(Peer.isValidAddress(member));
+        assertTrue(Peer.founder(member).isValid());
     }
 
     @Test

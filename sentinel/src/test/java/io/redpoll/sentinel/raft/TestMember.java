@@ -7,6 +7,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
+import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.sentinel.PeerPort;
 import java.io.IOException;
@@ -21,16 +22,17 @@ final class TestMember implements AutoCloseable {
     final ControlGroup group;
 
     /// Runs before each request of this member, with the recipient. It may delay the request, or throw.
-    volatile Consumer<Member> network;
+    volatile Consumer<HostAndPort> network;
 
     private final PeerPort port;
-    private final Map<Member, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final Map<HostAndPort, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-    TestMember(Path directory, Member self, List<Member> founders) throws IOException {
+    TestMember(Path directory, HostAndPort self, List<HostAndPort> founders) throws IOException {
         this(directory, self, founders, _ -> {});
     }
 
-    TestMember(Path directory, Member self, List<Member> founders, Consumer<Member> network) throws IOException {
+    TestMember(Path directory, HostAndPort self, List<HostAndPort> founders, Consumer<HostAndPort> network)
+            throws IOException {
         this.network = network;
         port = new PeerPort(self);
         group = new ControlGroup(
@@ -42,7 +44,7 @@ final class TestMember implements AutoCloseable {
         group.start(founders, List.of());
     }
 
-    Channel channel(Member other) {
+    Channel channel(HostAndPort other) {
         var channel = channels.computeIfAbsent(
                 other,
                 _ -> PeerChannels.anonymous().to(other.host(), other.port()).build());

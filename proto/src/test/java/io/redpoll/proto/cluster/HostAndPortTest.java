@@ -1,0 +1,17 @@
+package io.redpoll.proto.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+class HostAndPortTest {
+    @Test
+    void onlyTheDisplayedFormOfAnIpv6AddressHasBrackets() {
+        var address = new HostAndPort("::1", 7000);
+        assertEquals("::1:7000", address.toString());
+        assertEquals("[::1]:7000", address.display());
+        assertEquals(address, HostAndPort.parse("::1:7000"));
+        assertEquals(address, HostAndPort.parseDisplayed("::1:7000"));
+        assertEquals(address, HostAndPort.parseDisplayed("[::1]:7000"));
+    }
+}
