@@ -4,6 +4,8 @@ import io.grpc.BindableService;
 import io.netty.handler.ssl.SslContext;
 import io.redpoll.node.bus.BusService;
 import io.redpoll.node.bus.Publications;
+import io.redpoll.node.changes.KeyspaceObserver;
+import io.redpoll.node.changes.KeyspaceObservers;
 import io.redpoll.node.cluster.ClusterCommands;
 import io.redpoll.node.cluster.ClusterSection;
 import io.redpoll.node.cluster.ClusterText;
@@ -32,6 +34,7 @@ import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.Expirer;
+import io.redpoll.node.dispatch.KeyWaits;
 import io.redpoll.node.dispatch.MonitorCommands;
 import io.redpoll.node.dispatch.TransactionCommands;
 import io.redpoll.node.family.ClusterScanCommands;
@@ -64,7 +67,6 @@ import io.redpoll.node.migration.MigrateCommands;
 import io.redpoll.node.migration.SlotBalanceService;
 import io.redpoll.node.persistence.ShutdownRewrite;
 import io.redpoll.node.pubsub.Channels;
-import io.redpoll.node.pubsub.KeyChangeListeners;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.pubsub.PubSubCommands;
 import io.redpoll.node.pubsub.Tracking;
@@ -182,14 +184,22 @@ public final class Node implements AutoCloseable {
     /// @param slab the allocator for the data; must not be shared with another node
     /// @throws IOException if its directory cannot be used
     Node(Config config, Slab slab) throws IOException {
-        this(config, Disk.system(), slab, new LoopWatch(MonotonicClock.SYSTEM), Node::stopAtOnce);
+        this(config, Disk.system(), slab, new LoopWatch(MonotonicClock.SYSTEM), Node::stopAtOnce, List.of());
     }
 
     /// Like [#Node(Config, Slab)].
     ///
     /// @param loops receives the event loops, to monitor them
     /// @param fatal called if writing the append-only file fails: no write must be acknowledged after that
-    Node(Config config, Disk device, Slab slab, LoopWatch loops, Consumer<IOException> fatal) throws IOException {
+    /// @param moreObservers receive all changes of keys, in addition to the node's own observers
+    Node(
+            Config config,
+            Disk device,
+            Slab slab,
+            LoopWatch loops,
+            Consumer<IOException> fatal,
+            List<KeyspaceObserver> moreObservers)
+            throws IOException {
         this.config = config;
         this.loops = loops;
         var serverConfig = ServerConfig.of(config);
@@ -229,8 +239,9 @@ public final class Node implements AutoCloseable {
             tracking.shrink();
         }));
         notifications.publish(pubSubConfig.get().events());
-        dispatch = new DispatchContext(
-                state, keyspace, journal, clock, counters, new KeyChangeListeners(notifications, tracking));
+        var keyWaits = new KeyWaits();
+        var observers = new KeyspaceObservers(keyspace, counters, tracking, notifications, keyWaits, moreObservers);
+        dispatch = new DispatchContext(state, keyspace, journal, clock, counters, keyWaits, observers);
 
         persistence =
                 new PersistenceParts(config, identity::shardId, keyspaceConfig, dispatch, disk, reserve, slab, fatal);

@@ -32,6 +32,7 @@ class PackageDependenciesTest {
             List.of("rdb"),
             List.of("command"),
             List.of("family", "rebuild", "security", "pubsub", "cluster"),
+            List.of("changes"),
             List.of("dispatch", "bus", "shard"),
             List.of("persistence", "scripting", "migration"),
             List.of("introspection", "replication", "server"));

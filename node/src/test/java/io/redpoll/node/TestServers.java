@@ -1,5 +1,6 @@
 package io.redpoll.node;
 
+import io.redpoll.node.changes.KeyspaceObserver;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.NodeDirectives;
@@ -68,7 +69,7 @@ public final class TestServers {
         words.addAll(List.of(directives));
         var config = NodeDirectives.read(words);
         var loops = new LoopWatch(MonotonicClock.SYSTEM);
-        return started(new Node(config, Disk.system(), new Slab(ADDRESS_BYTES), loops, TestServers::end));
+        return started(new Node(config, Disk.system(), new Slab(ADDRESS_BYTES), loops, TestServers::end, List.of()));
     }
 
     private static void end(IOException error) {
@@ -88,12 +89,23 @@ public final class TestServers {
     private static Node start(
             Disk disk, Path directory, LoopWatch loops, Consumer<IOException> fatal, String... directives)
             throws IOException {
-        return started(new Node(config(directory, directives), disk, new Slab(ADDRESS_BYTES), loops, fatal));
+        return started(new Node(config(directory, directives), disk, new Slab(ADDRESS_BYTES), loops, fatal, List.of()));
     }
 
     /// Like [#start(String...)], with event loops that `loops` monitors.
     static Node start(LoopWatch loops, String... directives) throws IOException {
         return start(Disk.system(), directory(), loops, TestServers::end, directives);
+    }
+
+    /// Like [#start(String...)], with its files in a directory, and with an observer of its keys.
+    public static Node start(KeyspaceObserver observer, Path directory, String... directives) throws IOException {
+        var config = config(
+                directory,
+                Stream.concat(Stream.of("--bind", "127.0.0.1"), Stream.of(directives))
+                        .toArray(String[]::new));
+        var loops = new LoopWatch(MonotonicClock.SYSTEM);
+        return started(
+                new Node(config, Disk.system(), new Slab(ADDRESS_BYTES), loops, TestServers::end, List.of(observer)));
     }
 
     private static Node started(Node node) throws IOException {

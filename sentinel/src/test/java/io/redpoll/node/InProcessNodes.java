@@ -26,7 +26,8 @@ public final class InProcessNodes {
                 new LoopWatch(MonotonicClock.SYSTEM),
                 error -> {
                     throw new UncheckedIOException(error);
-                });
+                },
+                List.of());
         node.start();
         return node;
     }

@@ -1,6 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.changes.ChangeNotifier;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Caller;
@@ -93,7 +94,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         this.clock = shared.clock();
         this.finder = new CommandFinder(shared.table(), true);
         this.keyspace = keyspace;
-        this.notifier = shared.newNotifier();
+        var observers = shared.observers();
+        this.notifier = failed == null ? observers.newNotifier() : observers.newNotifierForLoad();
         this.waits = shared.keyWaits();
         this.isServed = keyspace == shared.keyspace();
         this.access = keyspace.access();
@@ -426,7 +428,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         call.memory().awaitRoom(0);
         // Clients may have taken the heap while the command waited for its locks.
         access.requireReplicaHeap((long) CommandMemory.ARGUMENT_BYTES * call.count());
-        access.watching(isServed && (notifier.isNeeded() || waits.any()));
+        access.watching(isServed && (notifier.isNeeded() || waits.isActive()));
         if (call.count() > Dispatcher.ARGUMENTS_ON_LOOP_MAX) {
             handOffLoop();
         }
@@ -439,6 +441,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             }
             throw new IllegalStateException("a record's '" + command.name + "' fails: " + e.getMessage(), e);
         } finally {
+            notifier.endChanges();
             session.reply().clear();
             if (call.count() > ARGUMENTS_KEPT_MAX) {
                 positions.clear();
@@ -463,10 +466,12 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     @Override
     public void changed(int database, Slice key, Event event) {
-        notifier.changed(database, key, event);
-        if (waits.any()) {
-            waits.retry(database, key);
-        }
+        notifier.onWrite(database, key, event);
+    }
+
+    @Override
+    public void changedSilently(int database, Slice key) {
+        notifier.noteChanged(database, key);
     }
 
     @Override
@@ -487,7 +492,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     @Override
     public void told(int database, Slice key, Event event) {
-        notifier.told(database, key, event);
+        notifier.onEvent(database, key, event);
     }
 
     @Override
@@ -503,15 +508,13 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     @Override
     public void flush(int database) {
         if (isServed) {
-            notifier.flushing(database, this::isThere);
-        }
-        keyspace.flushLocked(database);
-        if (isServed) {
-            waits.retryAll(database);
+            notifier.flush(database, this::exists);
+        } else {
+            keyspace.flushLocked(database);
         }
     }
 
-    private boolean isThere(int database, Slice key) {
+    private boolean exists(int database, Slice key) {
         access.begin(database, access.nowMs());
         return access.keys().encoding(key) != null;
     }
@@ -519,12 +522,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     @Override
     public void exchange(int one, int other) {
         if (isServed) {
-            notifier.exchanging(one, other, this::isThere);
-        }
-        keyspace.exchangeLocked(one, other);
-        if (isServed) {
-            waits.retryAll(one);
-            waits.retryAll(other);
+            notifier.swap(one, other, this::exists);
+        } else {
+            keyspace.exchangeLocked(one, other);
         }
     }
 

@@ -1,12 +1,12 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.KeyspaceObservers;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
-import io.redpoll.node.pubsub.KeyChangeListeners;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
@@ -31,9 +31,8 @@ public final class DispatchContext implements AutoCloseable {
     private final Journal journal;
     private final Clock clock;
     private final Counters counters;
-    private final KeyChangeListeners keyChanges;
-    private final Watches watches = new Watches();
-    private final KeyWaits keyWaits = new KeyWaits();
+    private final KeyspaceObservers observers;
+    private final KeyWaits keyWaits;
     private final KeysInTransit keysInTransit = new KeysInTransit();
     private final CommandLogs logs;
     private final Monitors monitors;
@@ -54,13 +53,15 @@ public final class DispatchContext implements AutoCloseable {
             Journal journal,
             Clock clock,
             Counters counters,
-            KeyChangeListeners keyChanges) {
+            KeyWaits keyWaits,
+            KeyspaceObservers observers) {
         this.state = state;
         this.keyspace = keyspace;
         this.journal = journal;
         this.clock = clock;
         this.counters = counters;
-        this.keyChanges = keyChanges;
+        this.keyWaits = keyWaits;
+        this.observers = observers;
         this.pauses = new Pauses(state, keyspace.locks(), this::lookAgain);
         this.longCommands = new LongCommands(state, pauses);
         keyspace.onLongHold(() -> longCommands.begin(false)::end);
@@ -165,12 +166,8 @@ public final class DispatchContext implements AutoCloseable {
         return pauses;
     }
 
-    /// Called when all data was replaced: transactions that watch a key fail, clients' caches become invalid, and the
-    /// commands of blocked clients are retried.
-    public void touchAll() {
-        watches.touchAll();
-        keyChanges.tracking().allGone();
-        keyWaits.retryAll(-1);
+    public KeyspaceObservers observers() {
+        return observers;
     }
 
     /// Called when this node has become the master, or when commands are no longer held back: tries again to serve
@@ -216,7 +213,7 @@ public final class DispatchContext implements AutoCloseable {
 
     /// Number of keys that at least one client watches.
     public int watchedKeys() {
-        return watches.keys();
+        return observers.watches().keys();
     }
 
     /// Number of keys with blocked clients that get an error if the key is deleted (XREADGROUP).
@@ -265,19 +262,10 @@ public final class DispatchContext implements AutoCloseable {
     }
 
     Notifications notifications() {
-        return keyChanges.notifications();
+        return observers.notifications();
     }
 
     KeyWaits keyWaits() {
         return keyWaits;
-    }
-
-    /// Creates a notifier for one thread.
-    ChangeNotifier newNotifier() {
-        return new ChangeNotifier(watches, keyChanges, counters);
-    }
-
-    Watches watches() {
-        return watches;
     }
 }

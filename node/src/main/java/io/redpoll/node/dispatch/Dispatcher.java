@@ -123,7 +123,8 @@ public final class Dispatcher implements Runner {
         this.originalFinder = new CommandFinder(shared.table(), true);
         this.state = shared.state();
         this.keyspace = shared.keyspace();
-        var notifier = shared.newNotifier();
+        this.ready = new ReadyKeys(shared.keyWaits());
+        var notifier = shared.observers().newNotifier(ready);
         this.invalidator = notifier.invalidator();
         this.pauses = shared.pauses();
         this.clock = shared.clock();
@@ -136,9 +137,8 @@ public final class Dispatcher implements Runner {
         var moving = new MovingKeys(access, shared.keysInTransit());
         this.router = new Router(state, shared.journal(), held, moving, shared.keysInTransit());
         this.memory = new MemoryBackPressure(keyspace.evictionLimit());
-        this.ready = new ReadyKeys(shared.keyWaits());
-        this.execution = new Execution(shared, access, held, recorder, notifier, ready, counters);
-        this.watchedKeys = new SessionWatches(state, shared.watches(), access, held);
+        this.execution = new Execution(shared, access, held, recorder, notifier, counters);
+        this.watchedKeys = new SessionWatches(state, shared.observers().watches(), access, held);
         this.transactions = new TransactionDispatcher(this, shared, access, held, recorder, timer, watchedKeys, moving);
         this.control = new DispatcherServices(
                 this,
@@ -147,7 +147,6 @@ public final class Dispatcher implements Runner {
                 access,
                 recorder,
                 held,
-                ready,
                 execution,
                 watchedKeys,
                 transactions,

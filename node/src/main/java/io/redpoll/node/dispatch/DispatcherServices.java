@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.ChangeNotifier;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
@@ -30,7 +31,6 @@ final class DispatcherServices implements DispatchControl {
     private final Access access;
     private final CommandJournaller recorder;
     private final HeldSlots held;
-    private final ReadyKeys ready;
     private final Execution execution;
     private final SessionWatches watchedKeys;
     private final TransactionDispatcher transactions;
@@ -44,7 +44,6 @@ final class DispatcherServices implements DispatchControl {
             Access access,
             CommandJournaller recorder,
             HeldSlots held,
-            ReadyKeys ready,
             Execution execution,
             SessionWatches watchedKeys,
             TransactionDispatcher transactions,
@@ -60,7 +59,6 @@ final class DispatcherServices implements DispatchControl {
         this.access = access;
         this.recorder = recorder;
         this.held = held;
-        this.ready = ready;
         this.execution = execution;
         this.watchedKeys = watchedKeys;
         this.transactions = transactions;
@@ -241,24 +239,19 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void flush(int database) {
-        notifier.flushing(database, this::isThere);
-        keyspace.flushLocked(database);
+        notifier.flush(database, this::exists);
         shared.flushed();
         execution.changedMore();
-        ready.changed(database);
     }
 
     @Override
     public void exchange(int one, int other) {
-        notifier.exchanging(one, other, this::isThere);
-        keyspace.exchangeLocked(one, other);
+        notifier.swap(one, other, this::exists);
         shared.flushed();
         execution.changedMore();
-        ready.changed(one);
-        ready.changed(other);
     }
 
-    private boolean isThere(int database, Slice key) {
+    private boolean exists(int database, Slice key) {
         access.begin(database, dispatcher.nowMs());
         return access.keys().encoding(key) != null;
     }

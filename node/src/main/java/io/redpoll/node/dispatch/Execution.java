@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.ChangeNotifier;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -53,7 +54,6 @@ final class Execution implements KeyChangeListener {
 
     private final KeyWaits waits;
     private final LongCommands longCommands;
-    private final ReadyKeys ready;
     private final LoopCounters counters;
     private final KeyPositions positions = new KeyPositions();
     private @Nullable Call running;
@@ -75,7 +75,6 @@ final class Execution implements KeyChangeListener {
             HeldSlots held,
             CommandJournaller recorder,
             ChangeNotifier notifier,
-            ReadyKeys ready,
             LoopCounters counters) {
         this.state = shared.state();
         this.keyspace = shared.keyspace();
@@ -88,7 +87,6 @@ final class Execution implements KeyChangeListener {
 
         this.waits = shared.keyWaits();
         this.longCommands = shared.longCommands();
-        this.ready = ready;
         this.counters = counters;
         access.listen(this);
     }
@@ -151,6 +149,7 @@ final class Execution implements KeyChangeListener {
         } finally {
             call.clearRecord();
             call.memory().release();
+            notifier.endChanges();
         }
     }
 
@@ -165,7 +164,7 @@ final class Execution implements KeyChangeListener {
         } else {
             access.begin(session.db(), session.isImportSource() ? Access.BEFORE_ALL : nowMs);
         }
-        access.watching(notifier.isNeeded() || waits.any());
+        access.watching(notifier.isNeeded() || waits.isActive());
         access.reading(command.isRead);
         removedNameBytes = 0;
         access.reaping(command.hasKeys() && (state.restrictions() & Admission.STOPS_CHANGES) == 0);
@@ -282,11 +281,17 @@ final class Execution implements KeyChangeListener {
         };
     }
 
-    /// Journals the current state of the keys of a command that failed half-way.
+    /// Journals and reports the current state of the keys of a command that failed half-way.
     private long recordKeys(Call call, CommandException failure, int slot) {
         var command = call.command();
         int db = call.session().db();
         command.findKeys(call, positions);
+        for (int i = 0; i < positions.count(); i++) {
+            var key = call.at(positions.at(i));
+            if (isLocked(command, key)) {
+                notifier.noteChanged(db, key);
+            }
+        }
         return recorder.recordKeys(call, failure, positions, key -> isLocked(command, key), db, slot);
     }
 
@@ -332,20 +337,17 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public void changed(int database, Slice key, Event event) {
-        notifier.changed(database, key, event);
-        if (waits.any()) {
-            ready.changed(database, key);
-        }
+        notifier.onWrite(database, key, event);
     }
 
     @Override
     public void changedSilently(int database, Slice key) {
-        notifier.changedSilently(database, key);
+        notifier.onSilentWrite(database, key);
     }
 
     @Override
     public void told(int database, Slice key, Event event) {
-        notifier.told(database, key, event);
+        notifier.onEvent(database, key, event);
     }
 
     @Override
@@ -362,15 +364,13 @@ final class Execution implements KeyChangeListener {
     public void removed(int database, Slice key, Removal why) {
         removedNameBytes += key.length();
         recorder.recordRemoval(database, key);
-        notifier.removed(database, key, why);
-        if (waits.any()) {
-            ready.changed(database, key);
-        }
+        notifier.beforeRemoval(database, key, why);
     }
 
     @Override
     public void cached(int database, Slice key, int offset, Slice bytes) {
         recorder.recordRange(database, key, offset, bytes);
+        notifier.noteChanged(database, key);
     }
 
     @Override
@@ -380,6 +380,6 @@ final class Execution implements KeyChangeListener {
             removedNameBytes += fields.name(i).length();
         }
         recorder.recordRemoval(database, key, fields);
-        notifier.fieldsExpired(database, key, fields.count(), all);
+        notifier.beforeFieldExpiry(database, key, fields.count(), all);
     }
 }

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.ChangeNotifier;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.Clock;
@@ -38,7 +39,6 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     private final MonotonicClock time;
     private final DispatchContext shared;
     private final ChangeNotifier notifier;
-    private final KeyWaits waits;
     private final LatencyEvents latency;
     private final CommandJournaller recorder;
     private final ReentrantLock sweeping = new ReentrantLock();
@@ -55,8 +55,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         this.clock = shared.clock();
         this.time = time;
         this.shared = shared;
-        this.notifier = shared.newNotifier();
-        this.waits = shared.keyWaits();
+        this.notifier = shared.observers().newNotifier();
         this.latency = shared.logs().latency;
         Journal journal = shared.journal();
         this.recorder = new CommandJournaller(journal);
@@ -183,16 +182,18 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     @Override
     public void removed(int database, Slice key, Removal why) {
         recorder.recordRemoval(database, key);
-        notifier.removed(database, key, why);
-        if (waits.any()) {
-            waits.retry(database, key);
-        }
+        notifier.beforeRemoval(database, key, why);
     }
 
     @Override
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
         recorder.recordRemoval(database, key, fields);
-        notifier.fieldsExpired(database, key, fields.count(), all);
+        notifier.beforeFieldExpiry(database, key, fields.count(), all);
+    }
+
+    @Override
+    public void slotSwept() {
+        notifier.endChanges();
     }
 
     @Override

@@ -1,8 +1,13 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.KeyspaceObserver;
+import io.redpoll.node.changes.NamedKey;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.CommandException;
+import io.redpoll.node.store.Event;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
@@ -20,10 +25,12 @@ import org.jspecify.annotations.Nullable;
 /// The clients that are blocked on keys: a queue for each key, first come, first served.
 ///
 /// Shared by all event loops, guarded by its own monitor. A client that found nothing joins the queues under the locks
-/// of the keys' slots. So a command that changes a key under its slot's lock, and then asks [#any()] and
+/// of the keys' slots. So a command that changes a key under its slot's lock, and then asks [#isActive()] and
 /// [#inSlot(int)], misses no waiting client. Each of these checks is a single memory read. That is the only cost if no
 /// client waits; otherwise, only commands on the slots with waiting clients are slower.
-final class KeyWaits {
+///
+/// It observes the threads that cannot serve clients themselves. A dispatcher reports to its [ReadyKeys] instead.
+public final class KeyWaits implements KeyspaceObserver {
     /// The approximate heap memory for waiting for one key, without the key's name.
     private static final int KEY_HEAP_BYTES = 350;
 
@@ -103,7 +110,8 @@ final class KeyWaits {
         return bytes;
     }
 
-    boolean any() {
+    @Override
+    public boolean isActive() {
         return any;
     }
 
@@ -212,10 +220,36 @@ final class KeyWaits {
         return queue.failingOnDeletion > 0;
     }
 
+    @Override
+    public void onWrite(int database, Slice key, Event event) {
+        retry(database, key);
+    }
+
+    @Override
+    public void beforeRemoval(int database, Slice key, Removal cause) {
+        retry(database, key);
+    }
+
+    @Override
+    public void databaseEmptied(int database) {
+        retryAll(database);
+    }
+
+    @Override
+    public void databasesSwapped(int one, int other) {
+        retryAll(one);
+        retryAll(other);
+    }
+
+    @Override
+    public void dataReplaced() {
+        retryAll(Keyspace.ALL);
+    }
+
     /// Schedules an attempt to serve the clients of a key, on the event loop of the first client. Used if the thread
     /// that changed the key cannot serve them itself.
-    void retry(int db, Slice key) {
-        if (inSlot(key.slot())) {
+    private void retry(int db, Slice key) {
+        if (any && inSlot(key.slot())) {
             var queue = queue(db, key);
             if (queue != null) {
                 retry(queue);

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.NamedKey;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Slice;
 import java.util.Set;

@@ -1,12 +1,15 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.KeyspaceObserver;
+import io.redpoll.node.store.Event;
+import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.Slice;
 import java.util.LinkedHashSet;
 import org.jspecify.annotations.Nullable;
 
 /// Keys that the command in progress has changed and that blocked clients wait for, in the order of the changes.
 /// Used by one thread.
-final class ReadyKeys {
+final class ReadyKeys implements KeyspaceObserver {
     private final KeyWaits waits;
     private final LinkedHashSet<KeyWaits.Queue> queues = new LinkedHashSet<>();
 
@@ -14,16 +17,40 @@ final class ReadyKeys {
         this.waits = waits;
     }
 
-    /// Called when a key was changed or deleted.
-    void changed(int db, Slice key) {
-        if (waits.inSlot(key.slot())) {
-            add(waits.queue(db, key));
+    @Override
+    public boolean isActive() {
+        return waits.isActive();
+    }
+
+    @Override
+    public void onWrite(int database, Slice key, Event event) {
+        addIfAwaited(database, key);
+    }
+
+    @Override
+    public void beforeRemoval(int database, Slice key, Removal cause) {
+        addIfAwaited(database, key);
+    }
+
+    @Override
+    public void databaseEmptied(int database) {
+        addAll(database);
+    }
+
+    @Override
+    public void databasesSwapped(int one, int other) {
+        addAll(one);
+        addAll(other);
+    }
+
+    private void addIfAwaited(int database, Slice key) {
+        if (isActive() && waits.inSlot(key.slot())) {
+            add(waits.queue(database, key));
         }
     }
 
-    /// Called when all keys of a database were replaced or deleted; −1 means all databases.
-    void changed(int db) {
-        waits.queues(db).forEach(this::add);
+    private void addAll(int database) {
+        waits.queues(database).forEach(this::add);
     }
 
     void add(KeyWaits.@Nullable Queue queue) {

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.Watches;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.command.Session;

@@ -115,6 +115,7 @@ public final class Recovery implements AutoCloseable {
     public @Nullable AofLoadResult start(Replay.Compaction compaction) throws IOException {
         this.compaction = compaction;
         var loaded = loadAtStart();
+        dispatch.keyspace().loaded();
         positions.noteStarted();
         applySettings();
         hasStarted = true;

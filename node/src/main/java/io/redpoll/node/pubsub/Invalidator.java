@@ -244,7 +244,7 @@ public final class Invalidator {
     }
 
     /// Called when a database was emptied, or all data replaced.
-    public void allGone() {
+    public void invalidateAll() {
         tracking.clear();
         for (var tracker : tracking.trackers()) {
             var mode = tracker.tracking();

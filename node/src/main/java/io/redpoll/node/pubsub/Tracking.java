@@ -149,13 +149,6 @@ public final class Tracking {
                         || ceiling.availableBytes() == 0);
     }
 
-    /// Called when all data was replaced.
-    public void allGone() {
-        if (on) {
-            new Invalidator(this).allGone();
-        }
-    }
-
     /// Moves the table out of the regions that are being emptied. Called by the evacuation's thread.
     public void defragment(Evacuation evacuation) {
         table.defragment(evacuation);

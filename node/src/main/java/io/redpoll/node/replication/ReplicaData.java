@@ -86,7 +86,7 @@ final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         try {
             return data.recovery().cutTo(position);
         } finally {
-            data.dispatch().touchAll();
+            data.dispatch().observers().dataReplaced();
             data.cuts().endApplying();
             data.cuts().endTurn();
         }

@@ -543,6 +543,11 @@ public final class Access {
         listener.fieldsExpired(table.database().number, key, fields, all);
     }
 
+    /// See [KeyChangeListener#slotSwept()].
+    void slotSwept() {
+        listener.slotSwept();
+    }
+
     /// Counts a change of the command, and reports it.
     void changed(Slice key, Event event) {
         changes++;

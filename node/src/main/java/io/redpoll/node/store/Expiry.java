@@ -93,6 +93,7 @@ final class Expiry {
         try {
             if (mayRemove.getAsBoolean() && !keyspace.isRetained(slot)) {
                 sweepLocked(database, slot);
+                access.slotSwept();
             }
         } finally {
             keyspace.locks().unlock(slot);

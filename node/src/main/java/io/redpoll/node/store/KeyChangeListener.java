@@ -4,6 +4,9 @@ import io.redpoll.platform.bytes.Slice;
 
 /// Receives the changes of keys in the store. Called with the key's slot locked; the slice is valid during the call
 /// only. An implementation must not touch the keyspace.
+///
+/// Each [Access] has one listener, which journals the changes of its thread and passes them on. To follow the changes
+/// of all threads, implement `KeyspaceObserver` instead.
 public interface KeyChangeListener {
     /// Ignores all changes.
     KeyChangeListener IGNORED = new KeyChangeListener() {
@@ -70,4 +73,8 @@ public interface KeyChangeListener {
     ///
     /// @param all whether these are the last fields, so that the key is removed, too
     void fieldsExpired(int database, Slice key, FieldNames fields, boolean all);
+
+    /// Called when background expiry is done with a slot, before it releases the lock. The slot may be read now,
+    /// through another [Access].
+    default void slotSwept() {}
 }

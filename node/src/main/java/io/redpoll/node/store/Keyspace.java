@@ -53,6 +53,7 @@ public final class Keyspace {
     private volatile IntPredicate retained = slot -> false;
     private volatile Supplier<Runnable> longHolds = () -> () -> {};
     private volatile Runnable onReplicatedWrite = () -> {};
+    private volatile Runnable onLoad = () -> {};
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
     private final AtomicReferenceArray<@Nullable Database> databases;
     private final AtomicInteger usedDatabases = new AtomicInteger();
@@ -179,14 +180,37 @@ public final class Keyspace {
 
     /// Deletes everything, and returns when the memory is free. The caller holds no slot lock.
     public void deleteAll() {
-        flush(ALL, () -> {});
+        locks.lockAll();
+        try {
+            flushLocked(ALL);
+            onLoad.run();
+        } finally {
+            locks.unlockAll();
+        }
         reclaimer.awaitEnd();
     }
 
     /// Like [#deleteAll()], for a caller that holds all locks.
     public void deleteAllLocked() {
         flushLocked(ALL);
+        onLoad.run();
         reclaimer.awaitEnd();
+    }
+
+    /// Sets what to call, under all locks, when the whole content has changed without a command: it was loaded,
+    /// [replaced][#swapWith] or [deleted][#deleteAll()].
+    public void onLoad(Runnable listener) {
+        onLoad = listener;
+    }
+
+    /// Called after files were loaded directly into this keyspace. The caller holds no slot lock.
+    public void loaded() {
+        locks.lockAll();
+        try {
+            onLoad.run();
+        } finally {
+            locks.unlockAll();
+        }
     }
 
     /// Whether a write that needs memory must first call [#evict(Access)]. Fast; needs no lock.
@@ -434,6 +458,7 @@ public final class Keyspace {
         version = Math.max(version, other.version);
         other.locks.unlockAll();
         expiryAlarm.ring();
+        onLoad.run();
     }
 
     /// Passes the whole content to a sink, for a caller that holds all locks.

@@ -1,5 +1,6 @@
 package io.redpoll.node.dispatch;
 
+import io.redpoll.node.changes.KeyspaceObservers;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Sessions;
 import io.redpoll.node.config.JournalConfig;
@@ -8,11 +9,11 @@ import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.pubsub.Channels;
-import io.redpoll.node.pubsub.KeyChangeListeners;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.pubsub.Tracking;
 import io.redpoll.node.store.Keyspace;
 import java.nio.file.Path;
+import java.util.List;
 
 /// Creates [DispatchContext]s for tests, in which no client listens for changes of keys.
 public final class DispatchContexts {
@@ -27,7 +28,10 @@ public final class DispatchContexts {
     /// Creates a context that has no commands yet.
     public static DispatchContext of(ServingState state, Keyspace keyspace, Journal journal, Slab slab, Clock clock) {
         var tracking = new Tracking(new Sessions(), slab, () -> 0, () -> 0);
-        var keyChanges = new KeyChangeListeners(new Notifications(new Channels()), tracking);
-        return new DispatchContext(state, keyspace, journal, clock, new Counters(), keyChanges);
+        var counters = new Counters();
+        var keyWaits = new KeyWaits();
+        var notifications = new Notifications(new Channels());
+        var observers = new KeyspaceObservers(keyspace, counters, tracking, notifications, keyWaits, List.of());
+        return new DispatchContext(state, keyspace, journal, clock, counters, keyWaits, observers);
     }
 }

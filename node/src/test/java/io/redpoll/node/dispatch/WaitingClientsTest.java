@@ -178,7 +178,7 @@ class WaitingClientsTest {
         Objects.requireNonNull(client.session.waiting()).cancel();
 
         assertTrue(dispatch.longCommands().any());
-        assertFalse(dispatch.keyWaits().any());
+        assertFalse(dispatch.keyWaits().isActive());
         isFound.complete(true);
     }
 

@@ -1,8 +1,12 @@
-package io.redpoll.node.dispatch;
+package io.redpoll.node.changes;
 
+import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.ShrinkingSet;
 import io.redpoll.node.command.Transaction;
+import io.redpoll.node.store.Event;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.Removal;
 import io.redpoll.platform.bytes.NativeBytes;
 import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
@@ -18,11 +22,14 @@ import java.util.function.Predicate;
 
 /// Which transactions watch which keys (WATCH).
 ///
-/// Shared by all event loops, guarded by its own monitor. [#any()] is a single memory read, which is the only cost if
-/// no key is watched. A key is registered and touched under its slot's lock, so a command that checks [#any()] under
+/// MIGRATE watches a key, too, to know whether the copy that it has sent is still the same. So it notices silent
+/// writes, which clients do not. It does not notice expired fields, because they expire in the copy as well.
+///
+/// Shared by all event loops, guarded by its own monitor. [#isActive()] is a single memory read, which is the only
+/// cost if no key is watched. A key is registered and touched under its slot's lock, so a command that asks under
 /// that lock misses no watch. As in Redis, a key forgets the transactions that it has marked, so that its next
 /// changes cost nothing.
-final class Watches {
+public final class Watches implements KeyspaceObserver {
     /// The approximate heap memory of a watched key, without its name.
     private static final int KEY_HEAP_BYTES = 400;
 
@@ -31,18 +38,23 @@ final class Watches {
 
     private final Map<Transaction, List<NamedKey>> keysOfTransaction = new HashMap<>();
     private final NativeBytes nameBytes = new NativeBytes();
-    private volatile boolean any;
+    private volatile boolean isActive;
 
-    boolean any() {
-        return any;
+    Watches() {}
+
+    @Override
+    public boolean isActive() {
+        return isActive;
     }
 
     private void reassess() {
-        any = !transactionsOfKey.isEmpty();
+        isActive = !transactionsOfKey.isEmpty();
     }
 
+    /// Makes the transaction fail if the key changes. The key's slot is locked.
+    ///
     /// @throws CommandException if the client would use too much memory
-    synchronized void watch(Transaction transaction, int db, Slice key) {
+    public synchronized void watch(Transaction transaction, int db, Slice key) {
         var watched = NamedKey.of(db, key);
         var watching = transactionsOfKey.get(watched);
         if (transaction.isTouched() || (watching != null && watching.contains(transaction))) {
@@ -63,7 +75,7 @@ final class Watches {
         return KEY_HEAP_BYTES + 2L * watched.name.length;
     }
 
-    synchronized void unwatch(Transaction transaction) {
+    public synchronized void unwatch(Transaction transaction) {
         var keys = keysOfTransaction.remove(transaction);
         transaction.watched(0);
         if (keys == null) {
@@ -85,13 +97,38 @@ final class Watches {
         }
     }
 
-    synchronized int keys() {
+    /// Number of keys that at least one client watches.
+    public synchronized int keys() {
         return transactionsOfKey.size();
     }
 
+    @Override
+    public void onWrite(int database, Slice key, Event event) {
+        touch(database, key, _ -> true);
+    }
+
+    @Override
+    public void onSilentWrite(int database, Slice key) {
+        touch(database, key, Watches::isOfMigrate);
+    }
+
+    @Override
+    public void beforeRemoval(int database, Slice key, Removal cause) {
+        touch(database, key, _ -> true);
+    }
+
+    @Override
+    public void beforeFieldExpiry(int database, Slice key, boolean removesKey) {
+        touch(database, key, transaction -> !isOfMigrate(transaction));
+    }
+
+    private static boolean isOfMigrate(Transaction transaction) {
+        return transaction.session().caller() == Caller.INTERNAL;
+    }
+
     /// Marks the transactions that watch a changed key, so that EXEC does nothing.
-    void touch(int db, Slice key, Predicate<Transaction> isConcerned) {
-        if (any) {
+    private void touch(int db, Slice key, Predicate<Transaction> isConcerned) {
+        if (isActive) {
             touchWatched(db, key, isConcerned);
         }
     }
@@ -111,19 +148,35 @@ final class Watches {
     }
 
     /// Whether a transaction watches a key for which the condition is true.
-    synchronized boolean isAny(Transaction transaction, BiPredicate<Integer, Slice> condition) {
+    public synchronized boolean isAny(Transaction transaction, BiPredicate<Integer, Slice> condition) {
         return keysOfTransaction.getOrDefault(transaction, List.of()).stream()
                 .anyMatch(watched -> condition.test(watched.db, nameBytes.of(watched.name)));
     }
 
-    synchronized void forEachSlot(Transaction transaction, IntConsumer action) {
+    public synchronized void forEachSlot(Transaction transaction, IntConsumer action) {
         for (var watched : keysOfTransaction.getOrDefault(transaction, List.of())) {
             action.accept(nameBytes.of(watched.name).slot());
         }
     }
 
-    /// Called when all data was replaced.
-    synchronized void touchAll() {
+    /// As in Redis, a watched key that does not exist does not count as changed.
+    @Override
+    public void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {
+        if (isActive) {
+            touchWhere((db, key) -> (database == Keyspace.ALL || db == database) && exists.test(db, key));
+        }
+    }
+
+    /// As in Redis, a watched key that is in neither database does not count as changed.
+    @Override
+    public void beforeSwap(int one, int other, BiPredicate<Integer, Slice> exists) {
+        if (isActive) {
+            touchWhere((db, key) -> (db == one || db == other) && (exists.test(one, key) || exists.test(other, key)));
+        }
+    }
+
+    @Override
+    public void dataReplaced() {
         touchWhere((_, _) -> true);
     }
 
@@ -131,7 +184,7 @@ final class Watches {
     /// nothing.
     ///
     /// @param isChanged whether a key of a database will change
-    synchronized void touchWhere(BiPredicate<Integer, Slice> isChanged) {
+    private synchronized void touchWhere(BiPredicate<Integer, Slice> isChanged) {
         transactionsOfKey.entrySet().removeIf(entry -> {
             var watched = entry.getKey();
             boolean isTouched = isChanged.test(watched.db, nameBytes.of(watched.name));

@@ -1,4 +1,4 @@
-package io.redpoll.node.dispatch;
+package io.redpoll.node.changes;
 
 import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
@@ -8,22 +8,22 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It is comparable because clients choose key names, and can choose thousands with the same hash code. The JDK's hash
 /// maps then search a tree. Without an order they would compare each name with all others.
-final class NamedKey implements Comparable<NamedKey> {
-    final int db;
+public final class NamedKey implements Comparable<NamedKey> {
+    public final int db;
 
     /// Must not be modified.
-    final byte[] name;
+    public final byte[] name;
 
     private final int hash;
 
     /// @param name the name of the key; the caller must not modify the array afterwards
-    NamedKey(int db, byte[] name) {
+    public NamedKey(int db, byte[] name) {
         this.db = db;
         this.name = name;
         this.hash = 31 * db + Arrays.hashCode(name);
     }
 
-    static NamedKey of(int db, Slice key) {
+    public static NamedKey of(int db, Slice key) {
         return new NamedKey(db, key.toBytes());
     }
 

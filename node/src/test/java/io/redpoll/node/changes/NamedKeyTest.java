@@ -1,4 +1,4 @@
-package io.redpoll.node.dispatch;
+package io.redpoll.node.changes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;

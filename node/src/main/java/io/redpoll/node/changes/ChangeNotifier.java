@@ -1,0 +1,217 @@
+package io.redpoll.node.changes;
+
+import io.redpoll.node.metrics.Counters;
+import io.redpoll.node.pubsub.Invalidator;
+import io.redpoll.node.pubsub.Notifications;
+import io.redpoll.node.pubsub.Tracking;
+import io.redpoll.node.store.Access;
+import io.redpoll.node.store.Event;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.node.store.Removal;
+import io.redpoll.platform.bytes.Slice;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Reports the changes that one thread makes to all [KeyspaceObserver]s.
+///
+/// The thread calls it under the key's slot lock, and calls [#endChanges()] before it releases the lock. The methods
+/// that every write may reach call the built-in observers by their fields, because the JIT cannot inline a loop over
+/// many classes.
+public final class ChangeNotifier {
+    private final Keyspace keyspace;
+    private final Counters counters;
+    private final Watches watches;
+    private final Tracking tracking;
+    private final Notifications notifications;
+    private final TrackingObserver caches;
+    private final NotificationObserver subscribers;
+    private final KeyspaceObserver blockedClients;
+    private final KeyspaceObserver[] registered;
+    private final boolean hasRegistered;
+    private final KeyspaceObserver[] all;
+    private final ChangedKeys changedKeys = new ChangedKeys();
+
+    /// Separate from the command's access, so that observers do not disturb its counts. Created at the first use.
+    private @Nullable Access reader;
+
+    ChangeNotifier(
+            Keyspace keyspace,
+            Counters counters,
+            Watches watches,
+            Tracking tracking,
+            Notifications notifications,
+            KeyspaceObserver blockedClients,
+            List<KeyspaceObserver> registered) {
+        this.keyspace = keyspace;
+        this.counters = counters;
+        this.watches = watches;
+        this.tracking = tracking;
+        this.notifications = notifications;
+        this.caches = new TrackingObserver(tracking);
+        this.subscribers = new NotificationObserver(notifications);
+        this.blockedClients = blockedClients;
+        this.registered = registered.toArray(KeyspaceObserver[]::new);
+        this.hasRegistered = !registered.isEmpty();
+        this.all = Stream.concat(Stream.of(watches, caches, subscribers, blockedClients), registered.stream())
+                .toArray(KeyspaceObserver[]::new);
+    }
+
+    /// Whether the next command must report its writes and events. The caller checks for blocked clients itself.
+    public boolean isNeeded() {
+        return watches.isActive() || notifications.isOn() || tracking.isOn() || (hasRegistered && needsValues());
+    }
+
+    private boolean needsValues() {
+        for (var observer : registered) {
+            if (observer.isActive()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Sets whether the next changes are those of a blocking command, which cannot move to a worker thread.
+    public void blocking(boolean isBlocking) {
+        subscribers.blocking(isBlocking);
+    }
+
+    /// See [KeyspaceObserver#onWrite].
+    public void onWrite(int database, Slice key, Event event) {
+        watches.onWrite(database, key, event);
+        caches.onWrite(database, key, event);
+        subscribers.onWrite(database, key, event);
+        blockedClients.onWrite(database, key, event);
+        for (var observer : registered) {
+            observer.onWrite(database, key, event);
+        }
+        noteChanged(database, key);
+    }
+
+    /// See [KeyspaceObserver#onEvent]. Of the built-in observers, only notifications use it.
+    public void onEvent(int database, Slice key, Event event) {
+        subscribers.onEvent(database, key, event);
+        for (var observer : registered) {
+            observer.onEvent(database, key, event);
+        }
+    }
+
+    /// See [KeyspaceObserver#onSilentWrite].
+    public void onSilentWrite(int database, Slice key) {
+        for (var observer : all) {
+            observer.onSilentWrite(database, key);
+        }
+        noteChanged(database, key);
+    }
+
+    /// Counts and reports an expired or evicted key.
+    public void beforeRemoval(int database, Slice key, Removal cause) {
+        if (cause == Removal.EXPIRED) {
+            counters.expiredKeys.increment();
+        } else {
+            counters.evictedKeys.increment();
+        }
+        watches.beforeRemoval(database, key, cause);
+        caches.beforeRemoval(database, key, cause);
+        subscribers.beforeRemoval(database, key, cause);
+        blockedClients.beforeRemoval(database, key, cause);
+        for (var observer : registered) {
+            observer.beforeRemoval(database, key, cause);
+            observer.keyRemoved(database, key);
+        }
+    }
+
+    /// Counts and reports expired fields of a hash.
+    ///
+    /// @param removesKey whether these are its last fields
+    public void beforeFieldExpiry(int database, Slice key, int count, boolean removesKey) {
+        counters.expiredSubkeys.add(count);
+        for (var observer : all) {
+            observer.beforeFieldExpiry(database, key, removesKey);
+        }
+        noteChanged(database, key);
+    }
+
+    /// Notes a key for [#endChanges()]. Callers need it only for a change that has no event.
+    public void noteChanged(int database, Slice key) {
+        if (hasRegistered && needsValues()) {
+            changedKeys.add(database, key);
+        }
+    }
+
+    /// Reports the new state of the changed keys. Called after each command, while its slots are still locked.
+    public void endChanges() {
+        if (hasRegistered && !changedKeys.isEmpty()) {
+            changedKeys.drain(this::reportState);
+        }
+    }
+
+    private void reportState(Slice key, int database) {
+        assert keyspace.locks().isLocked(key.slot()) : "a change is reported after its slot was unlocked";
+        var access = reader();
+        access.begin(database, Access.BEFORE_ALL);
+        boolean exists = access.keys().exists(key);
+        for (var observer : registered) {
+            if (exists) {
+                observer.keyChanged(database, key, access);
+            } else {
+                observer.keyRemoved(database, key);
+            }
+        }
+    }
+
+    private Access reader() {
+        var access = reader;
+        if (access == null) {
+            access = keyspace.access();
+            access.touching(false);
+            reader = access;
+        }
+        return access;
+    }
+
+    /// Empties a database, or [Keyspace#ALL] of them, and reports it. The caller holds all locks.
+    ///
+    /// @param exists tests whether a key exists in a database, at the time of the command
+    public void flush(int database, BiPredicate<Integer, Slice> exists) {
+        for (var observer : all) {
+            observer.beforeFlush(database, exists);
+        }
+        keyspace.flushLocked(database);
+        for (var observer : all) {
+            observer.databaseEmptied(database);
+        }
+    }
+
+    /// Swaps two databases, and reports it. The caller holds all locks.
+    ///
+    /// @param exists see [#flush]
+    public void swap(int one, int other, BiPredicate<Integer, Slice> exists) {
+        for (var observer : all) {
+            observer.beforeSwap(one, other, exists);
+        }
+        keyspace.exchangeLocked(one, other);
+        for (var observer : all) {
+            observer.databasesSwapped(one, other);
+        }
+    }
+
+    void dataReplaced() {
+        for (var observer : all) {
+            observer.dataReplaced();
+        }
+    }
+
+    public Invalidator invalidator() {
+        return caches.invalidator();
+    }
+
+    /// Frees its buffers, when no further change will be reported.
+    public void release() {
+        subscribers.release();
+        if (reader != null) {
+            reader.close();
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package io.redpoll.node.changes;
+
+import io.redpoll.node.metrics.Counters;
+import io.redpoll.node.pubsub.Notifications;
+import io.redpoll.node.pubsub.Tracking;
+import io.redpoll.node.store.Access;
+import io.redpoll.node.store.Keyspace;
+import io.redpoll.platform.bytes.HashSlot;
+import java.util.List;
+
+/// All [KeyspaceObserver]s of a node. Safe for any thread.
+///
+/// WATCH, tracking, notifications and blocked clients are built in; all others are *registered*. Each thread that
+/// changes keys reports to them through its own [ChangeNotifier].
+public final class KeyspaceObservers {
+    private final Keyspace keyspace;
+    private final Counters counters;
+    private final Watches watches = new Watches();
+    private final Tracking tracking;
+    private final Notifications notifications;
+    private final KeyspaceObserver blockedClients;
+    private final List<KeyspaceObserver> registered;
+
+    /// @param keyspace the one that clients use. Another one is reported only when it replaces this one's content
+    /// @param blockedClients lets the event loops of blocked clients serve them
+    public KeyspaceObservers(
+            Keyspace keyspace,
+            Counters counters,
+            Tracking tracking,
+            Notifications notifications,
+            KeyspaceObserver blockedClients,
+            List<KeyspaceObserver> registered) {
+        this.keyspace = keyspace;
+        this.counters = counters;
+        this.tracking = tracking;
+        this.notifications = notifications;
+        this.blockedClients = blockedClients;
+        this.registered = List.copyOf(registered);
+        keyspace.onLoad(this::reportLoad);
+    }
+
+    public Watches watches() {
+        return watches;
+    }
+
+    public Notifications notifications() {
+        return notifications;
+    }
+
+    /// Creates a notifier for a thread that does not serve blocked clients itself.
+    public ChangeNotifier newNotifier() {
+        return newNotifier(blockedClients);
+    }
+
+    /// Creates a notifier for a thread that serves blocked clients after its commands.
+    ///
+    /// @param readyKeys collects the keys of these clients
+    public ChangeNotifier newNotifier(KeyspaceObserver readyKeys) {
+        return new ChangeNotifier(keyspace, counters, watches, tracking, notifications, readyKeys, registered);
+    }
+
+    /// Like [#newNotifier()], for the replay of a file. Registered observers get only its result, as loaded keys.
+    public ChangeNotifier newNotifierForLoad() {
+        return new ChangeNotifier(keyspace, counters, watches, tracking, notifications, blockedClients, List.of());
+    }
+
+    /// Reports a full resynchronization or a rollback: transactions that watch a key fail, clients' caches become
+    /// invalid, and the commands of blocked clients are retried. The caller holds no slot lock.
+    public void dataReplaced() {
+        var notifier = newNotifier();
+        try {
+            notifier.dataReplaced();
+        } finally {
+            notifier.release();
+        }
+    }
+
+    /// Reports the whole content as new. All slots are locked.
+    private void reportLoad() {
+        for (var observer : registered) {
+            observer.databaseEmptied(Keyspace.ALL);
+            if (observer.isActive()) {
+                reportAllKeys(observer);
+            }
+        }
+    }
+
+    private void reportAllKeys(KeyspaceObserver observer) {
+        var scanner = keyspace.access();
+        var reader = keyspace.access();
+        reader.touching(false);
+        try {
+            for (int database = 0; database < keyspace.databases(); database++) {
+                if (keyspace.size(database) > 0) {
+                    reportKeys(database, observer, scanner, reader);
+                }
+            }
+        } finally {
+            scanner.close();
+            reader.close();
+        }
+    }
+
+    private static void reportKeys(int database, KeyspaceObserver observer, Access scanner, Access reader) {
+        scanner.begin(database, Access.BEFORE_ALL);
+        reader.begin(database, Access.BEFORE_ALL);
+        for (int slot = 0; slot < HashSlot.COUNT; slot++) {
+            scanner.keys().keysInSlot(slot, Integer.MAX_VALUE, (key, _) -> observer.keyLoaded(database, key, reader));
+        }
+    }
+}

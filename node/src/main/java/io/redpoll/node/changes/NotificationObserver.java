@@ -1,0 +1,65 @@
+package io.redpoll.node.changes;
+
+import io.redpoll.node.pubsub.Notifications;
+import io.redpoll.node.pubsub.Notifier;
+import io.redpoll.node.store.Event;
+import io.redpoll.node.store.Removal;
+import io.redpoll.platform.bytes.Slice;
+
+/// Publishes keyspace notifications for the changes of one thread.
+final class NotificationObserver implements KeyspaceObserver {
+    private final Notifications notifications;
+    private final Notifier notifier;
+    private boolean isBlocking;
+
+    NotificationObserver(Notifications notifications) {
+        this.notifications = notifications;
+        this.notifier = new Notifier(notifications);
+    }
+
+    /// See [ChangeNotifier#blocking(boolean)].
+    void blocking(boolean isBlocking) {
+        this.isBlocking = isBlocking;
+    }
+
+    @Override
+    public boolean isActive() {
+        return notifications.isOn();
+    }
+
+    @Override
+    public void onWrite(int database, Slice key, Event event) {
+        onEvent(database, key, event);
+    }
+
+    @Override
+    public void onEvent(int database, Slice key, Event event) {
+        if (isActive()) {
+            notifier.tell(database, key, event, /* isExpected= */ !isBlocking);
+        }
+    }
+
+    @Override
+    public void beforeRemoval(int database, Slice key, Removal cause) {
+        publishRemoval(database, key, cause == Removal.EXPIRED ? Event.EXPIRED : Event.EVICTED);
+    }
+
+    @Override
+    public void beforeFieldExpiry(int database, Slice key, boolean removesKey) {
+        publishRemoval(database, key, Event.HEXPIRED);
+        if (removesKey) {
+            publishRemoval(database, key, Event.DEL);
+        }
+    }
+
+    private void publishRemoval(int database, Slice key, Event event) {
+        if (isActive()) {
+            notifier.tell(database, key, event, /* isExpected= */ false);
+        }
+    }
+
+    /// Frees its buffer.
+    void release() {
+        notifier.release();
+    }
+}

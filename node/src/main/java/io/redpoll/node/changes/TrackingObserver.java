@@ -1,0 +1,71 @@
+package io.redpoll.node.changes;
+
+import io.redpoll.node.pubsub.Invalidator;
+import io.redpoll.node.pubsub.Tracking;
+import io.redpoll.node.store.Event;
+import io.redpoll.node.store.Removal;
+import io.redpoll.platform.bytes.Slice;
+import java.util.function.BiPredicate;
+
+/// Invalidates the caches of clients (CLIENT TRACKING) for the changes of one thread.
+final class TrackingObserver implements KeyspaceObserver {
+    private final Tracking tracking;
+    private final Invalidator invalidator;
+
+    TrackingObserver(Tracking tracking) {
+        this.tracking = tracking;
+        this.invalidator = new Invalidator(tracking);
+    }
+
+    Invalidator invalidator() {
+        return invalidator;
+    }
+
+    @Override
+    public boolean isActive() {
+        return tracking.isOn();
+    }
+
+    @Override
+    public void onWrite(int database, Slice key, Event event) {
+        invalidate(key);
+    }
+
+    @Override
+    public void beforeRemoval(int database, Slice key, Removal cause) {
+        invalidate(key);
+    }
+
+    @Override
+    public void beforeFieldExpiry(int database, Slice key, boolean removesKey) {
+        invalidate(key);
+    }
+
+    @Override
+    public void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {
+        invalidateAll();
+    }
+
+    /// Unlike in Redis, everything that clients have cached becomes invalid.
+    @Override
+    public void beforeSwap(int one, int other, BiPredicate<Integer, Slice> exists) {
+        invalidateAll();
+    }
+
+    @Override
+    public void dataReplaced() {
+        invalidateAll();
+    }
+
+    private void invalidate(Slice key) {
+        if (isActive()) {
+            invalidator.changed(key);
+        }
+    }
+
+    private void invalidateAll() {
+        if (isActive()) {
+            invalidator.invalidateAll();
+        }
+    }
+}
