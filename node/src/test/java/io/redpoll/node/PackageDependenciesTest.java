@@ -30,6 +30,8 @@ class PackageDependenciesTest {
             List.of("config", "memory"),
             List.of("store", "journal", "tls"),
             List.of("rdb"),
+            List.of("error"),
+            List.of("session"),
             List.of("command"),
             List.of("family", "rebuild", "security", "pubsub", "cluster"),
             List.of("changes"),

@@ -1,9 +1,9 @@
 package io.redpoll.node.changes;
 
-import io.redpoll.node.command.Caller;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.ShrinkingSet;
-import io.redpoll.node.command.Transaction;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.Transaction;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;

@@ -2,21 +2,21 @@ package io.redpoll.node.cluster;
 
 import static io.redpoll.node.command.Command.holds;
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.NO_CLUSTER;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.NO_CLUSTER;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.TextReply;
 import io.redpoll.node.config.ClusterConfig.Endpoint;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.rpc.NodeEntry;

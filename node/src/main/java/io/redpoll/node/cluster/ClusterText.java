@@ -1,7 +1,7 @@
 package io.redpoll.node.cluster;
 
-import io.redpoll.node.command.Session;
 import io.redpoll.node.config.ClusterDownConfig;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.ShardEntry;

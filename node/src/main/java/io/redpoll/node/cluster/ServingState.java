@@ -1,8 +1,8 @@
 package io.redpoll.node.cluster;
 
-import io.redpoll.node.command.Session;
 import io.redpoll.node.config.ClusterConfig.Endpoint;
 import io.redpoll.node.config.ClusterDownConfig;
+import io.redpoll.node.session.Session;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SlotMove;
 import io.redpoll.proto.rpc.SlotRange;

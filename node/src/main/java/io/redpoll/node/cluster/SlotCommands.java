@@ -1,19 +1,19 @@
 package io.redpoll.node.cluster;
 
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.NO_CLUSTER;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NO_ASYNC_LOADING;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.NO_CLUSTER;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.PendingOutcome;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.HashSlot;

@@ -1,6 +1,6 @@
 package io.redpoll.node.cluster;
 
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.rpc.ClusterMap;
 import io.redpoll.proto.rpc.NodeEntry;

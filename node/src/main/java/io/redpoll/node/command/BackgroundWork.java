@@ -1,5 +1,7 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Connection;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
 import java.util.concurrent.RejectedExecutionException;

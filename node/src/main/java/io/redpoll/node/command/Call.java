@@ -2,6 +2,9 @@ package io.redpoll.node.command;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Bitmaps;
 import io.redpoll.node.store.Hashes;
@@ -15,6 +18,7 @@ import io.redpoll.node.store.Streams;
 import io.redpoll.node.store.Strings;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;

@@ -1,6 +1,9 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.QueuedCommand;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -16,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable after [CommandTable#of]; shared by all threads. The properties that the dispatcher reads for each call are
 /// public fields instead of methods.
-public final class Command {
+public final class Command implements QueuedCommand {
     /// Used for requests that name no existing command, so that a request always has a command.
     public static final Command UNKNOWN = runs("unknown")
             .does("Placeholder for unknown commands.")
@@ -154,6 +157,36 @@ public final class Command {
     /// and scripts decide for themselves when to move to a worker thread.
     public boolean mayMoveToWorker() {
         return (isRead || isWrite) && group != Group.SCRIPTING && !declared.staysOnLoop;
+    }
+
+    @Override
+    public boolean grows() {
+        return has(Flag.GROWS);
+    }
+
+    @Override
+    public boolean needsFreshData() {
+        return !has(Flag.STALE);
+    }
+
+    @Override
+    public boolean needsLoadedData() {
+        return !has(Flag.LOADING);
+    }
+
+    @Override
+    public boolean needsConnection() {
+        return has(Flag.NOSCRIPT) && !isRead && !isWrite && group != Group.SCRIPTING;
+    }
+
+    @Override
+    public boolean changesCluster() {
+        return has(Flag.CHANGES_CLUSTER);
+    }
+
+    @Override
+    public boolean isAboutTopology() {
+        return group == Group.CLUSTER && !(isWrite || isRead || hasKeys() || looksElsewhere);
     }
 
     /// Does the part of a call's work that needs no lock.

@@ -1,5 +1,7 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Caller;
 import io.redpoll.node.store.LoadLimit;
 import io.redpoll.platform.process.ForcedReservation;
 import io.redpoll.platform.process.HeapAccount;

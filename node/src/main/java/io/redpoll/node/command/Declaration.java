@@ -1,5 +1,6 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.error.CommandException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;

@@ -1,5 +1,7 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Session;
 import java.util.function.Consumer;
 
 /// What some commands need from their dispatcher: transactions, scripts, blocking, changes of whole databases.

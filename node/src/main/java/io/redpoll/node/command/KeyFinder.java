@@ -2,6 +2,7 @@ package io.redpoll.node.command;
 
 import io.redpoll.node.command.KeySpec.Counted;
 import io.redpoll.node.command.KeySpec.Range;
+import io.redpoll.proto.resp.Arguments;
 import java.util.List;
 
 /// Finds the keys of a call, without allocation.

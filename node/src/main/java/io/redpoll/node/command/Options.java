@@ -1,6 +1,8 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 
 /// Walks over the options of a call, each a word with or without arguments of its own.
 ///

@@ -1,5 +1,6 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.session.Waiting;
 import io.redpoll.proto.error.ErrorText;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,7 @@
 package io.redpoll.node.command;
 
 import com.google.common.base.Ascii;
+import io.redpoll.node.error.CommandException;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,5 +1,6 @@
 package io.redpoll.node.command;
 
+import io.redpoll.node.session.Session;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;

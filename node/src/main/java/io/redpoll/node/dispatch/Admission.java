@@ -1,14 +1,14 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.Authorization;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.ScriptCalls.Bounds;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.User;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.Session;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a command may run now. Each rule is written once, and holds for commands of clients, transactions,
@@ -41,7 +41,8 @@ public final class Admission {
         if (!session.isAuthenticated() && !command.has(Flag.NO_AUTH)) {
             return CommandException.NO_AUTH;
         }
-        var forbidden = forbidden(call, session.isQueueing() ? User.Context.MULTI : User.Context.TOPLEVEL);
+        var forbidden =
+                forbidden(call, session.isQueueing() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL);
         if (forbidden != null) {
             return forbidden;
         }
@@ -65,9 +66,8 @@ public final class Admission {
 
     /// Whether the session's user lacks the permission to run the command on these keys and channels. Checked when the
     /// command is received, and again if it runs later, as in EXEC or after blocking.
-    static @Nullable CommandException forbidden(Call call, User.Context context) {
-        var user = call.session().user();
-        return user.isUnrestricted() ? null : user.refusal(call, context);
+    static @Nullable CommandException forbidden(Call call, Authorization.Context context) {
+        return Authorization.refusal(call, context);
     }
 
     private static @Nullable CommandException whileRestricted(Command command, Session session, ServingState state) {

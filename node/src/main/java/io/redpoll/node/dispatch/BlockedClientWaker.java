@@ -3,17 +3,17 @@ package io.redpoll.node.dispatch;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.Authorization;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
-import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.OffloadException;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.User;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.pubsub.Invalidator;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;
@@ -301,7 +301,7 @@ final class BlockedClientWaker {
         session.writtenPosition(0);
         session.workFor(wait.session());
         call.begin(session, wait.command(), requests, 0);
-        var forbidden = Admission.forbidden(call, User.Context.TOPLEVEL);
+        var forbidden = Admission.forbidden(call, Authorization.Context.TOPLEVEL);
         if (forbidden != null) {
             throw forbidden;
         }

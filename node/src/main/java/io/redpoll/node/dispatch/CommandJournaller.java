@@ -2,13 +2,13 @@ package io.redpoll.node.dispatch;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Caller;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.rebuild.KeyCommandWriter;
+import io.redpoll.node.session.Caller;
 import io.redpoll.node.store.FieldNames;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.MemoryCeiling;

@@ -1,13 +1,13 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.config.MonitoringConfig;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.CommandLog;
 import io.redpoll.node.metrics.HotKeys;
 import io.redpoll.node.metrics.LatencyEvents;
 import io.redpoll.node.security.AuditLog;
+import io.redpoll.node.session.Session;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

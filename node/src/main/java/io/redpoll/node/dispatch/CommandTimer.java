@@ -6,11 +6,11 @@ import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.dispatch.CommandLogs.Limits;
 import io.redpoll.node.metrics.HotKeys;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.metrics.SlotCounters;
+import io.redpoll.node.session.Session;
 import org.jspecify.annotations.Nullable;
 
 /// Counts the calls of each command on one event loop, measures their time, and logs slow or large calls.

@@ -2,8 +2,8 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.changes.KeyspaceObservers;
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;

@@ -2,24 +2,24 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
-import io.redpoll.node.command.HttpRequestGuard;
 import io.redpoll.node.command.OffloadException;
-import io.redpoll.node.command.Runner;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.command.TurnLimit;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.pubsub.Invalidator;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.HttpRequestGuard;
+import io.redpoll.node.session.Runner;
+import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.Slice;
@@ -296,7 +296,7 @@ public final class Dispatcher implements Runner {
         timer.next(command, current);
         var reply = session.reply();
         mark = reply.size();
-        session.runs(command);
+        session.runs(command.name);
         var call = call(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.refuse(call.at(0), session)) {
             return true;

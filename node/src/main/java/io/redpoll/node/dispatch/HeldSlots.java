@@ -1,6 +1,6 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Frame;
 import io.redpoll.node.store.SlotLocks;
 import io.redpoll.platform.bytes.HashSlot;

@@ -4,7 +4,7 @@ import io.redpoll.node.changes.KeyspaceObserver;
 import io.redpoll.node.changes.NamedKey;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;

@@ -1,7 +1,7 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.Connection;
-import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.Connection;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
 import org.jspecify.annotations.Nullable;
 
 /// Frees an event loop from a slow command that cannot restart on a worker thread: a script that has written, or a

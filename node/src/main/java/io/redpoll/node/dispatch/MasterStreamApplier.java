@@ -1,12 +1,12 @@
 package io.redpoll.node.dispatch;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandMemory;
-import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Flag;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.resp.Requests;

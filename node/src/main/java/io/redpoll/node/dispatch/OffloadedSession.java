@@ -2,11 +2,11 @@ package io.redpoll.node.dispatch;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.redpoll.node.command.Caller;
-import io.redpoll.node.command.CommandException;
-import io.redpoll.node.command.DiscardingConnection;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Transaction;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Transaction;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;

@@ -1,9 +1,9 @@
 package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Waiting;
 import io.redpoll.node.journal.Frame;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Waiting;
 import io.redpoll.node.store.SlotLocks;
 import java.util.LinkedHashMap;
 import java.util.Map;

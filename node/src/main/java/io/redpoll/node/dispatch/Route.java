@@ -2,12 +2,12 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Flag;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.HashSlot;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

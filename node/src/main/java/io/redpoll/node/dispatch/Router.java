@@ -2,12 +2,12 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyPositions;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.Session;
 
 /// Locks the slots of a command, and checks before and after that whether this node may run it. A check that fails
 /// throws the redirection or error of [Route]. Each dispatcher has one instance.

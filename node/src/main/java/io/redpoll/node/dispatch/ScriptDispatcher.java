@@ -2,20 +2,20 @@ package io.redpoll.node.dispatch;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.Authorization;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandFinder;
-import io.redpoll.node.command.DiscardingConnection;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.command.ScriptFlags;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.command.UndeclaredKeyException;
-import io.redpoll.node.command.User;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
@@ -174,7 +174,7 @@ final class ScriptDispatcher implements ScriptCalls {
         }
         var current = callOf(command);
         current.begin(session, command, arguments, count);
-        return session.user().may(current);
+        return Authorization.mayRun(current);
     }
 
     private void walk(Slice[] arguments, int count) {
@@ -195,7 +195,7 @@ final class ScriptDispatcher implements ScriptCalls {
         if (!isPropagated) {
             current.journalNothing();
         }
-        var forbidden = Admission.forbidden(current, User.Context.LUA);
+        var forbidden = Admission.forbidden(current, Authorization.Context.LUA);
         if (forbidden != null) {
             timer.refused(command);
             throw forbidden;

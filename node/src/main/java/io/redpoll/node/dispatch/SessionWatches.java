@@ -3,8 +3,8 @@ package io.redpoll.node.dispatch;
 import io.redpoll.node.changes.Watches;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Transaction;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Transaction;
 import io.redpoll.node.store.Access;
 import io.redpoll.platform.bytes.Slice;
 

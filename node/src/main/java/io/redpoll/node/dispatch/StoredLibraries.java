@@ -1,6 +1,6 @@
 package io.redpoll.node.dispatch;
 
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import java.util.List;
 
 /// The libraries of functions, as snapshots save and load them: by their source texts.

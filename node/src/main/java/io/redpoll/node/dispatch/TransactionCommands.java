@@ -1,23 +1,23 @@
 package io.redpoll.node.dispatch;
 
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.DISCARD_WITHOUT_MULTI;
-import static io.redpoll.node.command.CommandException.MULTI_NESTED;
-import static io.redpoll.node.command.CommandException.WATCH_IN_MULTI;
 import static io.redpoll.node.command.Flag.ALLOW_BUSY;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.SKIP_SLOWLOG;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.DISCARD_WITHOUT_MULTI;
+import static io.redpoll.node.error.CommandException.MULTI_NESTED;
+import static io.redpoll.node.error.CommandException.WATCH_IN_MULTI;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
-import io.redpoll.node.command.Transaction;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Transaction;
 
 /// Transactions: MULTI, EXEC, DISCARD, WATCH, UNWATCH.
 public final class TransactionCommands implements Family {

@@ -2,18 +2,18 @@ package io.redpoll.node.dispatch;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.Authorization;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.Caller;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.OffloadException;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Transaction;
-import io.redpoll.node.command.User;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.pubsub.Notifications;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Transaction;
 import io.redpoll.node.store.Access;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;
@@ -383,7 +383,7 @@ final class TransactionDispatcher {
         int mark = session.reply().size();
         boolean failed = false;
         try {
-            var forbidden = Admission.forbidden(current, User.Context.EXEC);
+            var forbidden = Admission.forbidden(current, Authorization.Context.EXEC);
             if (forbidden != null) {
                 throw forbidden;
             }

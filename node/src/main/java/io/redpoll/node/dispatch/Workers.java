@@ -2,11 +2,11 @@ package io.redpoll.node.dispatch;
 
 import io.netty.buffer.ByteBuf;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.ClientBudget;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Waiting;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.ClientBudget;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Waiting;
 import io.redpoll.platform.process.MemoryCeiling;
 import java.util.ArrayList;
 import java.util.Objects;

@@ -2,22 +2,22 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.BIT_OFFSET_OUT_OF_RANGE;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.BIT_OFFSET_OUT_OF_RANGE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Bits;
 import io.redpoll.platform.bytes.Numbers;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import java.util.function.LongSupplier;
 
 /// Strings as arrays of whole numbers of any width up to 64 bits.

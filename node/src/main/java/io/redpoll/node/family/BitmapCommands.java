@@ -2,18 +2,18 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.BIT_OFFSET_OUT_OF_RANGE;
-import static io.redpoll.node.command.CommandException.BIT_OUT_OF_RANGE;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.BIT_OFFSET_OUT_OF_RANGE;
+import static io.redpoll.node.error.CommandException.BIT_OUT_OF_RANGE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.BitOperation;
 import io.redpoll.node.store.Bits;
 import io.redpoll.platform.bytes.Slice;

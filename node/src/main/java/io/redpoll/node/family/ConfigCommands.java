@@ -2,22 +2,22 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.holds;
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.Config.Assignment;
 import io.redpoll.node.config.ConfigException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.LosslessUtf8;
 import java.io.IOException;
 import java.util.ArrayList;

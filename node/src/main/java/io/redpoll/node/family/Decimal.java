@@ -1,10 +1,10 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.CommandException.NAN_OR_INFINITY;
-import static io.redpoll.node.command.CommandException.NOT_A_FLOAT;
+import static io.redpoll.node.error.CommandException.NAN_OR_INFINITY;
+import static io.redpoll.node.error.CommandException.NOT_A_FLOAT;
 
 import com.google.common.base.Ascii;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Slice;
 import java.math.BigDecimal;

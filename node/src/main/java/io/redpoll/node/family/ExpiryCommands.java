@@ -6,9 +6,9 @@ import static io.redpoll.node.command.Flag.FAST;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.JournalKeywords;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 
 /// Commands that set, show and remove the expiry time of keys.

@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Options;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Strings;
 
 /// Parses expiry times: in seconds or milliseconds, relative or since 1970.

@@ -1,29 +1,29 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.CommandException.ANY_WITHOUT_COUNT;
-import static io.redpoll.node.command.CommandException.GEO_COUNT;
-import static io.redpoll.node.command.CommandException.INVALID_VERTICES;
-import static io.redpoll.node.command.CommandException.NEGATIVE_BOX;
-import static io.redpoll.node.command.CommandException.NEGATIVE_RADIUS;
-import static io.redpoll.node.command.CommandException.NO_HEIGHT;
-import static io.redpoll.node.command.CommandException.NO_RADIUS;
-import static io.redpoll.node.command.CommandException.NO_WIDTH;
-import static io.redpoll.node.command.CommandException.SYNTAX;
-import static io.redpoll.node.command.CommandException.TOO_FEW_VERTICES;
-import static io.redpoll.node.command.CommandException.TOO_MANY_VERTICES;
+import static io.redpoll.node.error.CommandException.ANY_WITHOUT_COUNT;
+import static io.redpoll.node.error.CommandException.GEO_COUNT;
+import static io.redpoll.node.error.CommandException.INVALID_VERTICES;
+import static io.redpoll.node.error.CommandException.NEGATIVE_BOX;
+import static io.redpoll.node.error.CommandException.NEGATIVE_RADIUS;
+import static io.redpoll.node.error.CommandException.NO_HEIGHT;
+import static io.redpoll.node.error.CommandException.NO_RADIUS;
+import static io.redpoll.node.error.CommandException.NO_WIDTH;
+import static io.redpoll.node.error.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.TOO_FEW_VERTICES;
+import static io.redpoll.node.error.CommandException.TOO_MANY_VERTICES;
 
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.Options;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.ScoredResult;
 import io.redpoll.node.store.SortedSets;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import org.jspecify.annotations.Nullable;
 
 /// One call of GEOSEARCH, GEORADIUS or a variant of them: the area, the reply, and the key for the result.

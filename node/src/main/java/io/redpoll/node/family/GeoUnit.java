@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.CommandException.UNKNOWN_UNIT;
+import static io.redpoll.node.error.CommandException.UNKNOWN_UNIT;
 
 import io.redpoll.platform.bytes.Slice;
 import java.math.BigDecimal;
@@ -16,7 +16,7 @@ final class GeoUnit {
 
     /// How many meters the unit has.
     ///
-    /// @throws io.redpoll.node.command.CommandException `UNKNOWN_UNIT`
+    /// @throws io.redpoll.node.error.CommandException `UNKNOWN_UNIT`
     static double meters(Slice unit) {
         if (unit.is("m")) {
             return 1;

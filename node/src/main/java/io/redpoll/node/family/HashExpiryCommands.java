@@ -7,12 +7,12 @@ import static io.redpoll.node.command.Flag.GROWS;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.Options;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Hashes;
 import io.redpoll.node.store.Strings;

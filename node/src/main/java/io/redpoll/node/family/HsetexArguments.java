@@ -1,9 +1,9 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.Options;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Hashes;
 import io.redpoll.node.store.Strings;

@@ -10,11 +10,11 @@ import static io.redpoll.node.command.Flag.MAY_REPLICATE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.InvalidHyperLogLogException;
 
 /// HyperLogLogs: estimate the number of different elements in little memory.

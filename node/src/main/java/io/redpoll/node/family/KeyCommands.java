@@ -2,18 +2,18 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.NO_SUCH_KEY;
-import static io.redpoll.node.command.CommandException.SAME_OBJECT;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.NO_SUCH_KEY;
+import static io.redpoll.node.error.CommandException.SAME_OBJECT;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.BooleanSupplier;

@@ -2,21 +2,21 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.COUNT_NOT_POSITIVE;
-import static io.redpoll.node.command.CommandException.INDEX_OUT_OF_RANGE;
-import static io.redpoll.node.command.CommandException.NOT_POSITIVE;
-import static io.redpoll.node.command.CommandException.NO_SUCH_KEY;
-import static io.redpoll.node.command.CommandException.NUMKEYS_NOT_POSITIVE;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.COUNT_NOT_POSITIVE;
+import static io.redpoll.node.error.CommandException.INDEX_OUT_OF_RANGE;
+import static io.redpoll.node.error.CommandException.NOT_POSITIVE;
+import static io.redpoll.node.error.CommandException.NO_SUCH_KEY;
+import static io.redpoll.node.error.CommandException.NUMKEYS_NOT_POSITIVE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.platform.bytes.Slice;
 

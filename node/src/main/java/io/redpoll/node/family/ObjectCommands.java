@@ -9,10 +9,10 @@ import static io.redpoll.node.command.Flag.STALE;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.error.CommandException;
 import java.util.function.BooleanSupplier;
 
 /// OBJECT: the encoding of a key's value, and how often or when the key was used.

@@ -1,7 +1,7 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 
 /// The count argument of SRANDMEMBER, HRANDFIELD and ZRANDMEMBER. A negative count allows repetitions.
 final class RandomCount {

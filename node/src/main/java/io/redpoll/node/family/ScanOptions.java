@@ -1,12 +1,12 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.CommandException.INVALID_CURSOR;
-import static io.redpoll.node.command.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.INVALID_CURSOR;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.NamePattern;
 import io.redpoll.node.command.Options;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.CommandException.NOT_A_FLOAT;
+import static io.redpoll.node.error.CommandException.NOT_A_FLOAT;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.store.SortedSets;
@@ -13,7 +13,7 @@ final class Score {
 
     /// The argument at an index as a score.
     ///
-    /// @throws io.redpoll.node.command.CommandException `NOT_A_FLOAT`
+    /// @throws io.redpoll.node.error.CommandException `NOT_A_FLOAT`
     static double at(Call call, int index) {
         var text = call.at(index);
         double score = Doubles.parse(text.address(), text.length());

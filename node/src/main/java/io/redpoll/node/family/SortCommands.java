@@ -5,22 +5,23 @@ import static io.redpoll.node.command.Category.SET;
 import static io.redpoll.node.command.Category.SORTEDSET;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
-import io.redpoll.node.command.Arguments;
+import io.redpoll.node.command.Authorization;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -196,7 +197,7 @@ public final class SortCommands implements Family {
     /// Refuses options that read other keys, unless the user may read every key: these keys are not known before the
     /// elements are read.
     private static void requireRightToReadAll(Call call, String option) {
-        if (!call.session().user().mayReadEveryKey(call)) {
+        if (!Authorization.mayReadEveryKey(call)) {
             throw CommandException.error(option + " option of SORT denied due to insufficient ACL permissions.");
         }
     }

@@ -2,19 +2,19 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.LIMIT_NEGATIVE;
-import static io.redpoll.node.command.CommandException.NOT_AN_INTEGER;
-import static io.redpoll.node.command.CommandException.NOT_A_WEIGHT;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.LIMIT_NEGATIVE;
+import static io.redpoll.node.error.CommandException.NOT_AN_INTEGER;
+import static io.redpoll.node.error.CommandException.NOT_A_WEIGHT;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.Options;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.ScoredResult;
 import io.redpoll.node.store.ScoredSources;

@@ -2,13 +2,13 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.GT_LT_NX;
-import static io.redpoll.node.command.CommandException.INCR_SINGLE_PAIR;
-import static io.redpoll.node.command.CommandException.NX_AND_XX;
-import static io.redpoll.node.command.CommandException.RESULT_NOT_A_NUMBER;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.GT_LT_NX;
+import static io.redpoll.node.error.CommandException.INCR_SINGLE_PAIR;
+import static io.redpoll.node.error.CommandException.NX_AND_XX;
+import static io.redpoll.node.error.CommandException.RESULT_NOT_A_NUMBER;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;

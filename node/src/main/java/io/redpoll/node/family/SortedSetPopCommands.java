@@ -2,11 +2,11 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.COUNT_NOT_POSITIVE;
-import static io.redpoll.node.command.CommandException.NOT_POSITIVE;
-import static io.redpoll.node.command.CommandException.NUMKEYS_NOT_POSITIVE;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
+import static io.redpoll.node.error.CommandException.COUNT_NOT_POSITIVE;
+import static io.redpoll.node.error.CommandException.NOT_POSITIVE;
+import static io.redpoll.node.error.CommandException.NUMKEYS_NOT_POSITIVE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;

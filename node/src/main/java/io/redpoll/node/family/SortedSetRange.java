@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.CommandException.NOT_AN_INTEGER;
-import static io.redpoll.node.command.CommandException.NOT_A_LEX_RANGE;
-import static io.redpoll.node.command.CommandException.NOT_A_RANGE;
+import static io.redpoll.node.error.CommandException.NOT_AN_INTEGER;
+import static io.redpoll.node.error.CommandException.NOT_A_LEX_RANGE;
+import static io.redpoll.node.error.CommandException.NOT_A_RANGE;
 
 import io.redpoll.node.store.SortedSets;
 import io.redpoll.platform.bytes.Doubles;
@@ -39,7 +39,7 @@ final class SortedSetRange {
         this.by = by;
     }
 
-    /// @throws io.redpoll.node.command.CommandException if an end is not valid
+    /// @throws io.redpoll.node.error.CommandException if an end is not valid
     static SortedSetRange of(By by, Slice min, Slice max) {
         var range = new SortedSetRange(by);
         switch (by) {

@@ -2,11 +2,11 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.LIMIT_WITHOUT_RANGE;
-import static io.redpoll.node.command.CommandException.SCORES_BY_LEX;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.LIMIT_WITHOUT_RANGE;
+import static io.redpoll.node.error.CommandException.SCORES_BY_LEX;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;

@@ -2,17 +2,17 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.StreamEntries;
 import io.redpoll.node.store.StreamId;

@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.JournalKeywords;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.StreamConsumer;
 import io.redpoll.node.store.StreamEntries;

@@ -1,7 +1,7 @@
 package io.redpoll.node.family;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.StreamEntries;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.platform.bytes.Slice;

@@ -1,11 +1,11 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.config.EncodingConfig;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.StreamTrim;
 import io.redpoll.node.store.StreamTrim.References;

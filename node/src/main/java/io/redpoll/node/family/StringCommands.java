@@ -2,26 +2,26 @@ package io.redpoll.node.family;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.OFFSET_OUT_OF_RANGE;
-import static io.redpoll.node.command.CommandException.STRING_TOO_LONG;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.OFFSET_OUT_OF_RANGE;
+import static io.redpoll.node.error.CommandException.STRING_TOO_LONG;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 import static io.redpoll.node.store.Strings.KEEP_EXPIRY;
 import static io.redpoll.node.store.Strings.NO_EXPIRY;
 
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Event;
 import io.redpoll.node.store.WrongTypeException;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import java.util.function.LongSupplier;
 
 /// Strings: plain bytes, numbers and counters.

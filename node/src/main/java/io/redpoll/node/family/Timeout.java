@@ -1,12 +1,12 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.CommandException.NEGATIVE_TIMEOUT;
-import static io.redpoll.node.command.CommandException.TIMEOUT_NOT_A_FLOAT;
-import static io.redpoll.node.command.CommandException.TIMEOUT_OUT_OF_RANGE;
+import static io.redpoll.node.error.CommandException.NEGATIVE_TIMEOUT;
+import static io.redpoll.node.error.CommandException.TIMEOUT_NOT_A_FLOAT;
+import static io.redpoll.node.error.CommandException.TIMEOUT_OUT_OF_RANGE;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Doubles;
 import java.util.regex.Pattern;
 

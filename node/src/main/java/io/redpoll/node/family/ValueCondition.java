@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.bytes.Xxh3;
 import java.util.HexFormat;

@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.CommandException.COUNT_BELOW_MINUS_ONE;
+import static io.redpoll.node.error.CommandException.COUNT_BELOW_MINUS_ONE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.metrics.CommandLog;

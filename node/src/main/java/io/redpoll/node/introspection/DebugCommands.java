@@ -1,23 +1,23 @@
 package io.redpoll.node.introspection;
 
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.DEBUG_NOT_ALLOWED;
-import static io.redpoll.node.command.CommandException.NOT_AN_INTEGER;
-import static io.redpoll.node.command.CommandException.NO_SUCH_KEY;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.DEBUG_NOT_ALLOWED;
+import static io.redpoll.node.error.CommandException.NOT_AN_INTEGER;
+import static io.redpoll.node.error.CommandException.NO_SUCH_KEY;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.config.ProtectedCommandAccess;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.Expirer;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.persistence.Reload;
 import io.redpoll.node.store.Access;
 import io.redpoll.platform.bytes.Glob;

@@ -1,7 +1,7 @@
 package io.redpoll.node.introspection;
 
 import com.google.common.base.Ascii;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 

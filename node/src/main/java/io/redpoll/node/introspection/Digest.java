@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.SnapshotSink;
 import io.redpoll.node.store.StreamContent;

@@ -9,11 +9,11 @@ import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.metrics.LatencyEvents;

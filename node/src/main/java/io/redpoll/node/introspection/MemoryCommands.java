@@ -3,9 +3,9 @@ package io.redpoll.node.introspection;
 import static io.redpoll.node.command.Command.holds;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;

@@ -1,8 +1,8 @@
 package io.redpoll.node.introspection;
 
 import io.netty.util.internal.PlatformDependent;
-import io.redpoll.node.command.Sessions;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.node.store.Keyspace;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -1,12 +1,12 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.CommandException.OUT_OF_RANGE;
+import static io.redpoll.node.error.CommandException.OUT_OF_RANGE;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.dispatch.TooManyClientsException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.memory.SwappablePages;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;

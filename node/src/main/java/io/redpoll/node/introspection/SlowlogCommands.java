@@ -8,11 +8,11 @@ import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.dispatch.CommandLogs;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.CommandLog;
 import io.redpoll.platform.bytes.Slice;
 

@@ -1,19 +1,19 @@
 package io.redpoll.node.migration;
 
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.cluster.HostAndPort;
+import io.redpoll.proto.resp.Arguments;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

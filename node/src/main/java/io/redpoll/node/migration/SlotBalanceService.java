@@ -1,9 +1,9 @@
 package io.redpoll.node.migration;
 
 import io.grpc.stub.StreamObserver;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.config.RebalanceConfig;
 import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.rpc.MigrationProgress;

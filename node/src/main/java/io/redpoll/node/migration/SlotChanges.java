@@ -1,6 +1,5 @@
 package io.redpoll.node.migration;
 
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandTable;
@@ -13,6 +12,7 @@ import io.redpoll.node.rebuild.PartialCopy;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
+import io.redpoll.proto.resp.Arguments;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;
 import io.redpoll.proto.resp.RespReader;

@@ -2,19 +2,19 @@ package io.redpoll.node.persistence;
 
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.ASKING;
 import static io.redpoll.node.command.Flag.GROWS;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.config.RdbVersion;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.rdb.Crc64;
 import io.redpoll.node.rdb.KeyspaceRdbSink;
 import io.redpoll.node.rdb.RdbException;

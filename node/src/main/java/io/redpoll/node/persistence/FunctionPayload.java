@@ -1,7 +1,7 @@
 package io.redpoll.node.persistence;
 
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.config.RdbVersion;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.rdb.RdbException;
 import io.redpoll.node.rdb.RdbOpcode;
 import io.redpoll.node.rdb.RdbReader;

@@ -13,10 +13,10 @@ import io.redpoll.node.command.BackgroundWork;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Session;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.concurrent.Executor;
 

@@ -1,7 +1,6 @@
 package io.redpoll.node.persistence;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.JournalConfig;
@@ -10,6 +9,7 @@ import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.ReceivedLibraries;
 import io.redpoll.node.dispatch.Replay;
 import io.redpoll.node.dispatch.StoredLibraries;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.AofLoader;
 import io.redpoll.node.journal.AofRollback;

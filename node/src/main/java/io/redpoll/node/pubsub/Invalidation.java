@@ -1,8 +1,8 @@
 package io.redpoll.node.pubsub;
 
 import io.netty.buffer.ByteBuf;
-import io.redpoll.node.command.Mailbox;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.Mailbox;
+import io.redpoll.node.session.Session;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package io.redpoll.node.pubsub;
 
 import io.netty.buffer.ByteBuf;
-import io.redpoll.node.command.Mailbox;
+import io.redpoll.node.session.Mailbox;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;

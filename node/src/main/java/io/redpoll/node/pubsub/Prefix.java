@@ -1,7 +1,7 @@
 package io.redpoll.node.pubsub;
 
-import io.redpoll.node.command.Session;
 import io.redpoll.node.command.ShrinkingSet;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import java.lang.foreign.MemorySegment;

@@ -1,6 +1,6 @@
 package io.redpoll.node.pubsub;
 
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -11,14 +11,14 @@ import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Declaration;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.NamePattern;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Session;
 import io.redpoll.node.store.LoadLimit;
 import io.redpoll.platform.process.HeapBudget;
 

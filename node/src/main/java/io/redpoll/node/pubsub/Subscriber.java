@@ -1,9 +1,9 @@
 package io.redpoll.node.pubsub;
 
 import io.netty.buffer.ByteBuf;
-import io.redpoll.node.command.Mailbox;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.command.ShrinkingSet;
+import io.redpoll.node.session.Mailbox;
+import io.redpoll.node.session.Session;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.Map;

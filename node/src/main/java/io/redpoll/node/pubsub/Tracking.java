@@ -1,11 +1,11 @@
 package io.redpoll.node.pubsub;
 
-import io.redpoll.node.command.CommandException;
-import io.redpoll.node.command.KeyTracking;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Sessions;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.memory.Evacuation;
 import io.redpoll.node.memory.Slab;
+import io.redpoll.node.session.KeyTracking;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.platform.process.MemoryCeiling;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

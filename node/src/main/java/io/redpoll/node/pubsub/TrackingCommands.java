@@ -1,19 +1,19 @@
 package io.redpoll.node.pubsub;
 
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.SYNTAX;
-import static io.redpoll.node.command.CommandException.error;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.error;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.command.KeyTracking;
 import io.redpoll.node.command.Options;
-import io.redpoll.node.command.Sessions;
+import io.redpoll.node.session.KeyTracking;
+import io.redpoll.node.session.Sessions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,6 +1,5 @@
 package io.redpoll.node.rebuild;
 
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.JournalKeywords;
 import io.redpoll.node.store.Access;
@@ -10,6 +9,7 @@ import io.redpoll.node.store.StreamContent;
 import io.redpoll.node.store.StreamId;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.stream.IntStream;
 

@@ -1,6 +1,6 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Rewrite;
 import io.redpoll.node.store.Keyspace;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.redpoll.node.replication;
 
-import io.redpoll.node.command.CommandException;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Waiting;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Waiting;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

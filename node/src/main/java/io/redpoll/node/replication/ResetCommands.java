@@ -1,12 +1,12 @@
 package io.redpoll.node.replication;
 
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.NO_CLUSTER;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.CHANGES_CLUSTER;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.NO_CLUSTER;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.command.Call;

@@ -1,10 +1,10 @@
 package io.redpoll.node.replication;
 
 import io.netty.buffer.ByteBufAllocator;
-import io.redpoll.node.command.CommandException;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.config.ReplicationConfig;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.persistence.Saver;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.resp.RespWriter;

@@ -1,7 +1,7 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.ShardAssignment;

@@ -13,10 +13,10 @@ import com.google.common.base.Ascii;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.command.ReplicaIntroduction;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.ReplicaIntroduction;
 import io.redpoll.platform.bytes.Slice;
 
 /// Redis's own replication protocol, in which a redis-server, redis-cli or a tool follows this node.

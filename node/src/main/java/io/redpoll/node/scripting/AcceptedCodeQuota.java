@@ -4,7 +4,7 @@ import io.redpoll.lua.LuaCode;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.MemoryQuota;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.platform.process.HeapGrant;

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.lua.HostCall;
 import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaString;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.MemoryCeiling;
 import io.redpoll.platform.process.MemoryReservation;

@@ -14,13 +14,13 @@ import static io.redpoll.node.command.Flag.STALE;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.OffloadException;
+import io.redpoll.node.error.CommandException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@ package io.redpoll.node.scripting;
 
 import com.google.common.base.Ascii;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;
 import java.util.Collection;

@@ -7,7 +7,7 @@ import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;

@@ -2,9 +2,9 @@ package io.redpoll.node.scripting;
 
 import io.redpoll.lua.LuaRun;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.OffloadException;
 import io.redpoll.node.command.ScriptCalls;
+import io.redpoll.node.error.CommandException;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;

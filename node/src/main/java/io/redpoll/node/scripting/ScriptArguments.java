@@ -2,7 +2,7 @@ package io.redpoll.node.scripting;
 
 import io.redpoll.lua.LuaString;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 
 /// Parses `numkeys key … arg …`, the arguments of EVAL and FCALL.
 final class ScriptArguments {

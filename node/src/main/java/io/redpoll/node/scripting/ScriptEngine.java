@@ -6,7 +6,7 @@ import io.redpoll.lua.LuaNumbers;
 import io.redpoll.lua.LuaRun;
 import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaTable;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.process.HeapBudget;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;

@@ -6,7 +6,7 @@ import io.redpoll.lua.LuaString;
 import io.redpoll.lua.LuaSyntaxError;
 import io.redpoll.lua.MemoryQuota;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;

@@ -1,6 +1,6 @@
 package io.redpoll.node.security;
 
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.file.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

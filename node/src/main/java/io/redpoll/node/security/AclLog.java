@@ -1,9 +1,9 @@
 package io.redpoll.node.security;
 
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.User;
+import io.redpoll.node.command.Authorization;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.RecentEntries;
+import io.redpoll.node.session.Session;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -33,13 +33,13 @@ public final class AclLog {
             long id,
             long count,
             Denial.Reason reason,
-            User.Context context,
+            Authorization.Context context,
             String object,
             String user,
             long createdMs,
             long updatedMs,
             String client) {
-        boolean isSame(Denial denial, User.Context otherContext, String otherUser) {
+        boolean isSame(Denial denial, Authorization.Context otherContext, String otherUser) {
             return reason == denial.reason()
                     && context == otherContext
                     && object.equals(denial.object())
@@ -75,7 +75,7 @@ public final class AclLog {
     }
 
     /// Logs a refusal.
-    void denied(Denial denial, User.Context context, String user, Session client) {
+    void denied(Denial denial, Authorization.Context context, String user, Session client) {
         Objects.requireNonNull(counts.get(denial.reason())).increment();
         if (denial.reason() == Denial.Reason.AUTH) {
             audit.login(client, user, false);

@@ -1,21 +1,22 @@
 package io.redpoll.node.security;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.redpoll.node.command.Arguments;
+import io.redpoll.node.command.Authorization;
+import io.redpoll.node.command.Authorization.Context;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.KeyPositions;
-import io.redpoll.node.command.User;
 import io.redpoll.node.config.ConfigWords;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A user that ACL rules describe. The object stays the same as long as the user exists; sessions refer to it.
-public final class AclUser implements User {
+public final class AclUser implements Authorization.UserWithRules {
     private static final int OBJECT_BYTES = 192;
     private static final int REMOVED_NAME_LENGTH_MAX = 256;
 
@@ -143,7 +144,7 @@ public final class AclUser implements User {
     }
 
     @Override
-    public boolean may(Call call) {
+    public boolean mayRun(Call call) {
         return isUnrestricted
                 || denial(call.command(), call, call.session().db(), call.positions(), PatternMatcher.begin()) == null;
     }

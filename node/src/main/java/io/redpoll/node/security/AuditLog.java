@@ -2,9 +2,9 @@ package io.redpoll.node.security;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.metrics.RecentEntries;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.file.PrivateFiles;
 import io.redpoll.platform.process.HeapAccount;
 import io.redpoll.platform.process.HeapBudget;

@@ -1,12 +1,12 @@
 package io.redpoll.node.security;
 
 import com.google.common.base.Ascii;
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.config.ConfigWords;
+import io.redpoll.proto.resp.Arguments;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;

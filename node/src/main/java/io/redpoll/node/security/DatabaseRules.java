@@ -1,9 +1,9 @@
 package io.redpoll.node.security;
 
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Group;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.stream.Collectors;

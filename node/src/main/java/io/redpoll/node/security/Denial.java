@@ -1,8 +1,8 @@
 package io.redpoll.node.security;
 
 import com.google.common.base.Ascii;
-import io.redpoll.node.command.CommandException;
-import io.redpoll.node.command.User;
+import io.redpoll.node.command.Authorization;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 import java.nio.charset.StandardCharsets;
 
@@ -47,7 +47,7 @@ public record Denial(Reason reason, String object, int position) {
     /// The error for the client.
     ///
     /// @param user the user's name, with one character for each byte
-    CommandException error(String user, User.Context context) {
+    CommandException error(String user, Authorization.Context context) {
         return CommandException.ofLatin(
                 switch (context) {
                     case LUA -> "ERR ACL failure in script: " + text(user);

@@ -1,10 +1,10 @@
 package io.redpoll.node.security;
 
 import com.google.common.base.Ascii;
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.KeyPositions;
+import io.redpoll.proto.resp.Arguments;
 import org.jspecify.annotations.Nullable;
 
 /// What one selector of a user allows. A command must be allowed as a whole by one selector. Immutable.

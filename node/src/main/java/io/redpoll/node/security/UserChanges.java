@@ -2,12 +2,12 @@ package io.redpoll.node.security;
 
 import com.google.common.collect.Lists;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.PendingOutcome;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Sessions;
-import io.redpoll.node.command.User;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Sessions;
+import io.redpoll.node.session.User;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.proto.rpc.ChangeUsers;
 import io.redpoll.proto.rpc.ClusterUsers;

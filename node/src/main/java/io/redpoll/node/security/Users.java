@@ -1,9 +1,9 @@
 package io.redpoll.node.security;
 
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.command.Authorization;
 import io.redpoll.node.command.CommandTable;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.User;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.HeapAccount;
@@ -154,7 +154,7 @@ public final class Users {
         // A password is also checked for unknown users, so that the time does not reveal whether the user exists.
         boolean isRight = (user == null ? Account.NEW : user.account()).admits(password);
         if (user == null || !isRight) {
-            var context = session.isQueueing() ? User.Context.MULTI : User.Context.TOPLEVEL;
+            var context = session.isQueueing() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL;
             log.denied(new Denial(Denial.Reason.AUTH, "AUTH", 0), context, shortened(name), session);
             return false;
         }

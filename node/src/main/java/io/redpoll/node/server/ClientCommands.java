@@ -2,22 +2,22 @@ package io.redpoll.node.server;
 
 import static io.redpoll.node.command.Command.holds;
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Sessions;
 import io.redpoll.node.command.TextReply;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.security.Users;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Sessions;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.function.BooleanSupplier;

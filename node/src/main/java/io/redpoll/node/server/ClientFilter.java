@@ -1,14 +1,14 @@
 package io.redpoll.node.server;
 
-import static io.redpoll.node.command.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import com.google.common.base.Ascii;
 import com.google.common.base.CharMatcher;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Options;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.security.Users;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
 import java.util.Arrays;
 import java.util.HashMap;

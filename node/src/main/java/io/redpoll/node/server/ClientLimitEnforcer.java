@@ -1,6 +1,6 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.Sessions;
+import io.redpoll.node.session.Sessions;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 

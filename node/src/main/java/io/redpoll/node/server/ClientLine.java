@@ -1,8 +1,8 @@
 package io.redpoll.node.server;
 
 import com.google.common.base.Ascii;
-import io.redpoll.node.command.ClientBudget;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.ClientBudget;
+import io.redpoll.node.session.Session;
 import java.nio.charset.StandardCharsets;
 
 /// A session as CLIENT LIST and CLIENT INFO show it: Redis's fields in Redis's order. Values that another event loop
@@ -48,7 +48,7 @@ public final class ClientLine {
                 + " omem=" + output
                 + " tot-mem=" + ClientBudget.of(session)
                 + " events=" + (output > 0 ? "rw" : "r")
-                + " cmd=" + (command == null ? "NULL" : command.name)
+                + " cmd=" + (command == null ? "NULL" : command)
                 + " user=" + Ascii.truncate(session.user().name(), USER_LENGTH_MAX, "...")
                 + " redir=" + (tracking == null ? -1 : tracking.redirect())
                 + " resp=" + session.reply().protocol()

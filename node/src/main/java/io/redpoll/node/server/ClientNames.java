@@ -1,6 +1,6 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.Slice;
 
 /// Checks the names of clients and their libraries: they must not break the lines of CLIENT LIST.

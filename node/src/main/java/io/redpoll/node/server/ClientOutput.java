@@ -2,9 +2,9 @@ package io.redpoll.node.server;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.redpoll.node.command.ReplyGate;
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Sessions;
+import io.redpoll.node.session.ReplyGate;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.logging.Level;
@@ -136,7 +136,7 @@ final class ClientOutput {
         bytes.release();
         var command = session.lastCommand();
         LOG.log(Level.WARNING, "Replica generated a reply to command ''{0}'', disconnecting it: {1}", new Object[] {
-            command == null ? "" : command.name, session.connection()
+            command == null ? "" : command, session.connection()
         });
         session.closing();
     }

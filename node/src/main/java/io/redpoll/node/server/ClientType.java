@@ -1,7 +1,7 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.CommandException;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
 
 /// The types of clients that CLIENT LIST and CLIENT KILL know. The type `replica` matches only Redis servers, and

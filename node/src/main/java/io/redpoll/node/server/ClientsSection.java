@@ -1,10 +1,10 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.Session;
-import io.redpoll.node.command.Sessions;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.session.Sessions;
 import org.jspecify.annotations.Nullable;
 
 /// INFO clients: the number of clients, and of those that are blocked.

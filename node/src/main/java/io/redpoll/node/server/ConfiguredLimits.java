@@ -1,13 +1,13 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.ClientBudget;
-import io.redpoll.node.command.User;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.KeyspaceConfig;
 import io.redpoll.node.config.OutputLimits;
 import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.security.Users;
+import io.redpoll.node.session.ClientBudget;
+import io.redpoll.node.session.User;
 import io.redpoll.platform.net.FileDescriptors;
 import java.util.logging.Level;
 import java.util.logging.Logger;

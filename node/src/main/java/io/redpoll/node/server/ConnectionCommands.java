@@ -1,24 +1,24 @@
 package io.redpoll.node.server;
 
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.NO_PASSWORD_SET;
-import static io.redpoll.node.command.CommandException.NO_PROTOCOL;
-import static io.redpoll.node.command.CommandException.SYNTAX;
-import static io.redpoll.node.command.CommandException.WRONG_PASSWORD;
 import static io.redpoll.node.command.Flag.ALLOW_BUSY;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.NO_AUTH;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.NO_PASSWORD_SET;
+import static io.redpoll.node.error.CommandException.NO_PROTOCOL;
+import static io.redpoll.node.error.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.WRONG_PASSWORD;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.security.Users;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

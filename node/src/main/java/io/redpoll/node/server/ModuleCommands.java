@@ -10,10 +10,10 @@ import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandHelp;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.error.CommandException;
 
 /// MODULE LIST, which is always empty. Some tools call it first.
 public final class ModuleCommands implements Family {

@@ -3,7 +3,7 @@ package io.redpoll.node.server;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
-import io.redpoll.node.command.ReplyGate;
+import io.redpoll.node.session.ReplyGate;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;

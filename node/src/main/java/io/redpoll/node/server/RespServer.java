@@ -6,13 +6,13 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannelConfig;
 import io.netty.util.AttributeKey;
-import io.redpoll.node.command.ReplyGate;
-import io.redpoll.node.command.Runner;
-import io.redpoll.node.command.Sessions;
-import io.redpoll.node.command.User;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigRewrite;
 import io.redpoll.node.config.ServerConfig;
+import io.redpoll.node.session.ReplyGate;
+import io.redpoll.node.session.Runner;
+import io.redpoll.node.session.Sessions;
+import io.redpoll.node.session.User;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.net.EventLoops;
 import io.redpoll.platform.net.LoopWatch;
@@ -121,7 +121,7 @@ public final class RespServer implements AutoCloseable {
         tlsListeners.listen(new Listeners.Place(addresses, tlsPort), backlog);
     }
 
-    /// Begins to accept clients from outside the nodes' network: [io.redpoll.node.command.Connection#isExternal()] is
+    /// Begins to accept clients from outside the nodes' network: [io.redpoll.node.session.Connection#isExternal()] is
     /// true for them. They have the same rights as others.
     ///
     /// @param addresses in the format of `bind`

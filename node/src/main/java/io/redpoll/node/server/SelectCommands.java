@@ -1,17 +1,17 @@
 package io.redpoll.node.server;
 
 import static io.redpoll.node.command.Command.runs;
-import static io.redpoll.node.command.CommandException.DB_INDEX_OUT_OF_RANGE;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.DB_INDEX_OUT_OF_RANGE;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.store.Keyspace;
 
 /// SELECT, which changes the database of the connection.

@@ -3,7 +3,6 @@ package io.redpoll.node.server;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Command.writes;
-import static io.redpoll.node.command.CommandException.SYNTAX;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.ALLOW_BUSY;
 import static io.redpoll.node.command.Flag.FAST;
@@ -11,13 +10,14 @@ import static io.redpoll.node.command.Flag.LOADING;
 import static io.redpoll.node.command.Flag.NOSCRIPT;
 import static io.redpoll.node.command.Flag.NO_MULTI;
 import static io.redpoll.node.command.Flag.STALE;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Category;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.store.Keyspace;
 

@@ -1,8 +1,8 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.ClientBudget;
-import io.redpoll.node.command.User;
 import io.redpoll.node.config.OutputLimits;
+import io.redpoll.node.session.ClientBudget;
+import io.redpoll.node.session.User;
 import org.jspecify.annotations.Nullable;
 
 /// The limits for connections; read at each use, so that CONFIG SET takes effect.

@@ -1,6 +1,6 @@
 package io.redpoll.node.server;
 
-import static io.redpoll.node.command.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.server.Shutdown.Saving;

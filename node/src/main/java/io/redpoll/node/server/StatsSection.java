@@ -1,6 +1,5 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.Sessions;
 import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.metrics.InfoLines;
 import io.redpoll.node.metrics.InfoSection;
@@ -9,6 +8,7 @@ import io.redpoll.node.pubsub.Channels;
 import io.redpoll.node.pubsub.Tracking;
 import io.redpoll.node.security.AclLog;
 import io.redpoll.node.security.Denial;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.node.store.Defragmenter;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,14 +1,13 @@
 package io.redpoll.node.server;
 
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
-import io.redpoll.node.command.Sessions;
 import io.redpoll.node.config.AclConfig;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigRewrite;
 import io.redpoll.node.config.SecurityConfig;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.pubsub.Channels;
 import io.redpoll.node.security.AclFile;
@@ -17,6 +16,7 @@ import io.redpoll.node.security.AuditLog;
 import io.redpoll.node.security.ConfiguredUsers;
 import io.redpoll.node.security.UserChanges;
 import io.redpoll.node.security.Users;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.proto.rpc.ClusterUsers;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.redpoll.node.shard;
 
-import io.redpoll.node.command.ReplyGate;
+import io.redpoll.node.session.ReplyGate;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.redpoll.node.shard;
 
-import io.redpoll.node.command.ReplyGate;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.config.JournalConfig.Fsync;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.session.ReplyGate;
+import io.redpoll.node.session.Session;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 

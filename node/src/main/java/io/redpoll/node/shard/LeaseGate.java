@@ -1,7 +1,7 @@
 package io.redpoll.node.shard;
 
-import io.redpoll.node.command.ReplyGate;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.ReplyGate;
+import io.redpoll.node.session.Session;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 

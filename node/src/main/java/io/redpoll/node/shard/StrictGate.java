@@ -1,12 +1,12 @@
 package io.redpoll.node.shard;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.ReplyGate;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.StrictConfig.Durability;
 import io.redpoll.node.config.StrictConfig.Reads;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.session.ReplyGate;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.time.MonotonicClock;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

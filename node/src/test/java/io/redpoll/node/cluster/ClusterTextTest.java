@@ -3,8 +3,8 @@ package io.redpoll.node.cluster;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.redpoll.node.command.Connection;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.Connection;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.proto.cluster.SlotRanges;
 import io.redpoll.proto.resp.RespWriter;

@@ -3,6 +3,7 @@ package io.redpoll.node.command;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,7 +2,6 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.changes.KeyspaceObservers;
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.Sessions;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.journal.Journal;
 import io.redpoll.node.memory.Slab;
@@ -11,6 +10,7 @@ import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.pubsub.Channels;
 import io.redpoll.node.pubsub.Notifications;
 import io.redpoll.node.pubsub.Tracking;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.node.store.Keyspace;
 import java.nio.file.Path;
 import java.util.List;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.command.DiscardingConnection;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
 import io.redpoll.node.store.SlotLocks;
 import io.redpoll.proto.resp.RespWriter;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -1,8 +1,8 @@
 package io.redpoll.node.dispatch;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.redpoll.node.command.DiscardingConnection;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Requests;
 import io.redpoll.proto.resp.RespLimits;

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.TestServers;
-import io.redpoll.node.command.DiscardingConnection;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;

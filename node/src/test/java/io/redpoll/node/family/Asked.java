@@ -2,15 +2,15 @@ package io.redpoll.node.family;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
-import io.redpoll.node.command.Connection;
 import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.Family;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.config.KeyspaceConfig;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.session.Connection;
+import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.Requests;

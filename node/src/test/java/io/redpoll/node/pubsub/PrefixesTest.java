@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBufAllocator;
-import io.redpoll.node.command.Caller;
-import io.redpoll.node.command.DiscardingConnection;
-import io.redpoll.node.command.Session;
+import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.DiscardingConnection;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.proto.resp.RespWriter;
 import io.redpoll.testing.Seed;

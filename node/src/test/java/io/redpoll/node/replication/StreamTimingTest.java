@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.command.Connection;
+import io.redpoll.node.session.Connection;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.Hello;
 import io.redpoll.proto.rpc.ReplicaMessage;

@@ -2,7 +2,7 @@ package io.redpoll.node.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.redpoll.node.command.Connection;
+import io.redpoll.node.session.Connection;
 import io.redpoll.testing.Ports;
 import io.redpoll.testing.RespClient;
 import java.io.IOException;

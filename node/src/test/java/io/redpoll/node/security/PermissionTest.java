@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.Node;
 import io.redpoll.node.TestServers;
-import io.redpoll.node.command.Arguments;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Families;
@@ -14,6 +13,7 @@ import io.redpoll.node.command.KeyAccess;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.RandomCalls;
 import io.redpoll.platform.bytes.Slice;
+import io.redpoll.proto.resp.Arguments;
 import io.redpoll.testing.RespClient;
 import io.redpoll.testing.Seed;
 import java.io.IOException;

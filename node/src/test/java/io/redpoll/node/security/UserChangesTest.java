@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.command.CommandTable;
-import io.redpoll.node.command.Sessions;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.server.LogWatch;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.platform.process.HeapBudget;
 import io.redpoll.proto.rpc.ClusterUsers;
 import io.redpoll.proto.rpc.Proposal;

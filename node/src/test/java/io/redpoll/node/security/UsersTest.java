@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Families;
 import io.redpoll.node.config.ConfigWords;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.testing.Seed;
 import io.redpoll.testing.Tier;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.TestPeer;
 import io.redpoll.node.TestServers;
-import io.redpoll.node.command.SurplusConnections;
+import io.redpoll.node.session.SurplusConnections;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.peer.PeerServer;
 import io.redpoll.proto.rpc.Role;

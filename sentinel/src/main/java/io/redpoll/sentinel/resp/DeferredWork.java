@@ -3,7 +3,7 @@ package io.redpoll.sentinel.resp;
 import io.grpc.StatusRuntimeException;
 import io.redpoll.node.command.BackgroundWork;
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.proto.resp.RespWriter;
 import java.io.IOException;
 import java.util.function.Consumer;

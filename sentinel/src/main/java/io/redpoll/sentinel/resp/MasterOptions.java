@@ -1,8 +1,8 @@
 package io.redpoll.sentinel.resp;
 
 import io.redpoll.node.command.Call;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.config.ConfigException;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.LosslessUtf8;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.config.LocalSettings;

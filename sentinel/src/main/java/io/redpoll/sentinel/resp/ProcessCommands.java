@@ -9,9 +9,9 @@ import static io.redpoll.node.command.Flag.STALE;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.server.Info;
 import io.redpoll.node.server.ShutdownOptions;
 import java.util.List;

@@ -2,8 +2,6 @@ package io.redpoll.sentinel.resp;
 
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
-import io.redpoll.node.command.ReplyGate;
-import io.redpoll.node.command.Sessions;
 import io.redpoll.node.config.AclConfig;
 import io.redpoll.node.config.KeyspaceDirectives;
 import io.redpoll.node.config.RenamedCommands;
@@ -29,6 +27,8 @@ import io.redpoll.node.server.ServerSection;
 import io.redpoll.node.server.StatsSection;
 import io.redpoll.node.server.UpgradeCommands;
 import io.redpoll.node.server.UserAccounts;
+import io.redpoll.node.session.ReplyGate;
+import io.redpoll.node.session.Sessions;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;

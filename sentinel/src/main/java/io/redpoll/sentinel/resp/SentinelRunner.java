@@ -4,21 +4,21 @@ import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.AwaitedKeys;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
-import io.redpoll.node.command.CommandException;
 import io.redpoll.node.command.CommandFinder;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.Group;
-import io.redpoll.node.command.HttpRequestGuard;
 import io.redpoll.node.command.OffloadException;
-import io.redpoll.node.command.Runner;
 import io.redpoll.node.command.ScriptCalls;
-import io.redpoll.node.command.Session;
 import io.redpoll.node.command.TurnLimit;
 import io.redpoll.node.dispatch.Admission;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.security.AuditLog;
+import io.redpoll.node.session.HttpRequestGuard;
+import io.redpoll.node.session.Runner;
+import io.redpoll.node.session.Session;
 import io.redpoll.platform.bytes.BufferTooLongException;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.bytes.TextTooLongException;
@@ -88,7 +88,7 @@ final class SentinelRunner implements Runner, DispatchControl {
     private void run(Session session, Command command, Requests requests, int request) {
         var reply = session.reply();
         int mark = reply.size();
-        session.runs(command);
+        session.runs(command.name);
         var next = begin(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.refuse(next.at(0), session)) {
             return;

@@ -1,4 +1,4 @@
-package io.redpoll.node.command;
+package io.redpoll.proto.resp;
 
 import io.redpoll.platform.bytes.Slice;
 

@@ -1,4 +1,4 @@
-package io.redpoll.node.command;
+package io.redpoll.node.session;
 
 /// The sender of a command, which decides which checks apply.
 public enum Caller {

@@ -1,4 +1,4 @@
-package io.redpoll.node.command;
+package io.redpoll.node.error;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.store.NotAnIntegerException;
@@ -6,6 +6,7 @@ import io.redpoll.node.store.OverflowException;
 import io.redpoll.node.store.StoreException;
 import io.redpoll.node.store.ValueTooLongException;
 import io.redpoll.node.store.WrongTypeException;
+import io.redpoll.proto.resp.Arguments;
 import java.nio.charset.StandardCharsets;
 
 /// An error reply to the client, with the exact text that is sent. All such errors are defined in this file.

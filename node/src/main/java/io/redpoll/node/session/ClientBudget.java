@@ -1,8 +1,9 @@
-package io.redpoll.node.command;
+package io.redpoll.node.session;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.netty.util.internal.PlatformDependent;
 import io.redpoll.node.config.ProcessMemoryLimit;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.SwappedBuffer;
 import io.redpoll.platform.net.SocketEviction;
 import io.redpoll.platform.process.HeapAccount;

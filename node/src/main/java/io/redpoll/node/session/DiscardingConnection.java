@@ -1,4 +1,4 @@
-package io.redpoll.node.command;
+package io.redpoll.node.session;
 
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.Future;

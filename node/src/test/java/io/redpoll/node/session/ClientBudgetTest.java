@@ -1,4 +1,4 @@
-package io.redpoll.node.command;
+package io.redpoll.node.session;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.redpoll.node.error.CommandException;
 import io.redpoll.proto.resp.RespWriter;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;

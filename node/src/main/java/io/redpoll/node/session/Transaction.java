@@ -1,9 +1,10 @@
-package io.redpoll.node.command;
+package io.redpoll.node.session;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.platform.bytes.GrowingBuffers;
 import io.redpoll.platform.bytes.Memory;
+import io.redpoll.proto.resp.Arguments;
 import io.redpoll.proto.resp.RespWriter;
 import org.jspecify.annotations.Nullable;
 
@@ -99,26 +100,20 @@ public final class Transaction {
     ///
     /// @param mayWrite whether the command may change keys, directly or through a script, or may write to the
     ///     journal
-    public void note(Command command, boolean mayWrite) {
+    public void note(QueuedCommand command, boolean mayWrite) {
         writes |= mayWrite;
-        grows |= command.has(Flag.GROWS);
-        needsFreshData |= !command.has(Flag.STALE);
-        needsLoadedData |= !command.has(Flag.LOADING);
-        needsConnection |=
-                command.has(Flag.NOSCRIPT) && !command.isRead && !command.isWrite && command.group() != Group.SCRIPTING;
-        changesCluster |= command.has(Flag.CHANGES_CLUSTER);
-        hasOtherCommands |= !isAboutTopology(command);
+        grows |= command.grows();
+        needsFreshData |= command.needsFreshData();
+        needsLoadedData |= command.needsLoadedData();
+        needsConnection |= command.needsConnection();
+        changesCluster |= command.changesCluster();
+        hasOtherCommands |= !command.isAboutTopology();
     }
 
-    /// Whether a command may be queued together with the earlier ones: see [Flag#CHANGES_CLUSTER].
-    public boolean accepts(Command command) {
-        return isAboutTopology(command) ? !(hasOtherCommands && command.has(Flag.CHANGES_CLUSTER)) : !changesCluster;
-    }
-
-    /// Whether it is a cluster command for which EXEC locks no slot.
-    private static boolean isAboutTopology(Command command) {
-        return command.group() == Group.CLUSTER
-                && !(command.isWrite || command.isRead || command.hasKeys() || command.looksElsewhere);
+    /// Whether a command may be queued together with the earlier ones. A transaction that changes the cluster may
+    /// contain only commands that are [about the topology][QueuedCommand#isAboutTopology()].
+    public boolean accepts(QueuedCommand command) {
+        return command.isAboutTopology() ? !(hasOtherCommands && command.changesCluster()) : !changesCluster;
     }
 
     /// Copies a request's bytes (RESP) after those queued before.

@@ -1,4 +1,4 @@
-package io.redpoll.node.command;
+package io.redpoll.node.session;
 
 /// What a client announces by REPLCONF before it asks for the replication stream (SYNC, PSYNC).
 ///

@@ -1,5 +1,6 @@
-package io.redpoll.node.command;
+package io.redpoll.node.session;
 
+import io.redpoll.node.error.CommandException;
 import org.jspecify.annotations.Nullable;
 
 /// What a session waits for: replicas, a pause's end, an element of a list.

@@ -1,5 +1,6 @@
-package io.redpoll.node.command;
+package io.redpoll.node.session;
 
+import io.redpoll.node.error.CommandException;
 import io.redpoll.platform.bytes.BufferTooLongException;
 import io.redpoll.platform.bytes.Slice;
 import io.redpoll.platform.process.MemoryCeiling;
@@ -89,7 +90,7 @@ public final class Session {
     private byte[] libraryName = new byte[0];
     private byte[] libraryVersion = new byte[0];
     private long lastActiveNs;
-    private @Nullable Command lastCommand;
+    private @Nullable String lastCommand;
     private long commands;
     private volatile int subscriptions;
     private volatile int patternSubscriptions;
@@ -152,7 +153,7 @@ public final class Session {
     /// Makes room for the reply of a command that has not changed anything yet.
     ///
     /// @throws CommandException if the reply would exceed the client's limits
-    void reserveReply(long bytes) {
+    public void reserveReply(long bytes) {
         if (isReplyRefused) {
             return; // no limit applies to a reply that is dropped
         }
@@ -663,7 +664,7 @@ public final class Session {
         lastActiveNs = nowNs;
     }
 
-    public @Nullable Command lastCommand() {
+    public @Nullable String lastCommand() {
         return lastCommand;
     }
 
@@ -673,7 +674,7 @@ public final class Session {
     }
 
     /// Notes the last command, and counts it.
-    public void runs(Command command) {
+    public void runs(String command) {
         commands++;
         lastCommand = command;
     }
