@@ -399,14 +399,14 @@ public final class ClusterCommands implements Family {
     /// Replies with OK.
     void readonly(Call call) {
         requireRedirects(call);
-        call.session().readonly(true);
+        call.session().options().readonly(true);
         call.reply().ok();
     }
 
     /// Refuses clients that are never redirected: READONLY and READWRITE are for clients of a cluster, and for those
     /// with CLIENT CAPA redirect.
     private void requireRedirects(Call call) {
-        if (!call.session().followsRedirects()) {
+        if (!call.session().options().followsRedirects()) {
             slots();
         }
     }
@@ -420,7 +420,7 @@ public final class ClusterCommands implements Family {
     /// Replies with OK.
     void readwrite(Call call) {
         requireRedirects(call);
-        call.session().readonly(false);
+        call.session().options().readonly(false);
         call.reply().ok();
     }
 
@@ -433,7 +433,7 @@ public final class ClusterCommands implements Family {
     /// Replies with OK.
     void asking(Call call) {
         slots();
-        call.session().asking(true);
+        call.session().options().asking(true);
         call.reply().ok();
     }
 }

@@ -272,13 +272,13 @@ public final class Call implements Arguments {
     /// Whether the command comes from the master or a file, so that a lack of memory cannot refuse it. A slot
     /// migration can be refused: it fails, and the source keeps the keys.
     public boolean mustRun() {
-        var caller = session.ofCaller().caller();
+        var caller = session.delegation().origin().caller();
         return caller == Caller.MASTER || caller == Caller.REPLAY;
     }
 
     /// Like [#isFromServer()], but false for the commands of a Redis master.
     public boolean isFromJournal() {
-        return session.ofCaller().caller() == Caller.REPLAY || session.isSlotMigration();
+        return session.delegation().origin().caller() == Caller.REPLAY || session.isSlotMigration();
     }
 
     /// Scratch space for the positions of the call's keys.
@@ -426,7 +426,7 @@ public final class Call implements Arguments {
     public void expectReply(long bytes, long elements) {
         if (bytes > REPLY_ON_LOOP_BYTES_MAX) {
             expectBytes(bytes);
-            session.reserveReply(bytes + elements * REPLY_BYTES_FOR_AN_ELEMENT);
+            session.replyLimit().reserve(bytes + elements * REPLY_BYTES_FOR_AN_ELEMENT);
             memory.reserve(command.isWrite ? 2 * bytes : 0); // the elements may also go to a key or the journal
         }
     }

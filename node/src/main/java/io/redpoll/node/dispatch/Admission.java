@@ -49,14 +49,15 @@ public final class Admission {
         if (session.isQueueing() && command.has(Flag.NO_MULTI)) {
             return CommandException.NOT_IN_MULTI;
         }
-        if (session.isSubscriber()) {
+        if (session.subscriptions().isSubscriber()) {
             var refused = whileSubscribed(command, session);
             if (refused != null) {
                 return refused;
             }
         }
         // As in Redis, which treats a monitor as a kind of replica (server.c, processCommand).
-        if (session.isMonitor() && (command.isRead || command.isWrite || command.has(Flag.MAY_REPLICATE))) {
+        if (session.subscriptions().isMonitor()
+                && (command.isRead || command.isWrite || command.has(Flag.MAY_REPLICATE))) {
             return CommandException.MONITOR_ON_KEYS;
         }
         return (state.restrictions() & ~ServingState.CLUSTER) == 0 || session.caller() == Caller.MASTER
@@ -86,7 +87,9 @@ public final class Admission {
                 return refused;
             }
         }
-        if (state.is(ServingState.NO_QUORUM) && command.isAboutData() && session.isStrict()) {
+        if (state.is(ServingState.NO_QUORUM)
+                && command.isAboutData()
+                && session.dependencies().isStrict()) {
             return CommandException.NO_QUORUM;
         }
         // A node has no role while it loads its files at the start.
@@ -138,7 +141,9 @@ public final class Admission {
     /// they sent READONLY, and refuses writes of other clients. In a cluster, routing redirects clients to the
     /// master.
     private static @Nullable CommandException onReplica(Command command, Session session, ServingState state) {
-        boolean isRedirected = session.followsRedirects() && command.isRead && !session.isReadonly();
+        boolean isRedirected = session.options().followsRedirects()
+                && command.isRead
+                && !session.options().isReadonly();
         if ((!command.isWrite && !isRedirected) || state.isClusterEnabled()) {
             return null;
         }
@@ -146,7 +151,7 @@ public final class Admission {
             return Route.LATER;
         }
         var master = state.master();
-        return session.followsRedirects() && !master.isEmpty()
+        return session.options().followsRedirects() && !master.isEmpty()
                 ? CommandException.redirect(master)
                 : command.isWrite ? CommandException.READ_ONLY : null;
     }

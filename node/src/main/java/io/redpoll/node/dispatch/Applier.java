@@ -102,10 +102,10 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         this.longCommands = shared.longCommands();
         this.held = new HeldSlots(keyspace.locks(), longCommands);
         held.bePatient();
-        this.session = Session.within(
+        this.session = Session.withoutClient(
                 Caller.REPLAY, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
         this.call = new Call(this, access, session, Command.UNKNOWN);
-        session.discardReplies();
+        session.replyLimit().discardReplies();
         call.discardLongRecords();
         access.listen(this);
         for (int i = 0; i < TOUCHED; i++) {

@@ -116,8 +116,8 @@ final class BlockedClientWaker {
         this.timer = timer;
         this.execution = execution;
         this.ready = ready;
-        this.session =
-                Session.within(Caller.CLIENT, DiscardingConnection.INSTANCE, new RespWriter(ByteBufAllocator.DEFAULT));
+        this.session = Session.withoutClient(
+                Caller.CLIENT, DiscardingConnection.INSTANCE, new RespWriter(ByteBufAllocator.DEFAULT));
         this.call = new Call(control, access, session, Command.UNKNOWN);
     }
 
@@ -298,8 +298,8 @@ final class BlockedClientWaker {
         session.reply().protocol(wait.protocol());
         session.actFor(wait.session());
         session.db(wait.db());
-        session.writtenPosition(0);
-        session.workFor(wait.session());
+        session.dependencies().writtenPosition(0);
+        session.delegation().workFor(wait.session());
         call.begin(session, wait.command(), requests, 0);
         var forbidden = Admission.forbidden(call, Authorization.Context.TOPLEVEL);
         if (forbidden != null) {
@@ -313,7 +313,7 @@ final class BlockedClientWaker {
                 invalidator.remember(call, wait.session()); // the change that serves it has ended the tracking
             }
             timer.served(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
-            wait.served(session.reply().take(), session.writtenPosition(), state.masterPeriod());
+            wait.served(session.reply().take(), session.dependencies().writtenPosition(), state.masterPeriod());
         } else {
             wait.foundNothing();
         }

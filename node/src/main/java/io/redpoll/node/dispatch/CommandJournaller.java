@@ -255,7 +255,7 @@ final class CommandJournaller {
         }
         // A replica needs a second copy, besides the one that is promised to the journal.
         // Only clients reserve it: the commands of a master would wait for their own reservation.
-        if (call.session().ofCaller().caller() == Caller.CLIENT && !groupRoom.tryGrow(bytes)) {
+        if (call.session().delegation().origin().caller() == Caller.CLIENT && !groupRoom.tryGrow(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH;
         }
     }

@@ -60,7 +60,7 @@ public final class CommandLogs {
     void administered(Call call) {
         var log = audit;
         if (log != null) {
-            log.ran(call.session().ofCaller(), arguments(call));
+            log.ran(call.session().delegation().origin(), arguments(call));
         }
     }
 
@@ -123,7 +123,7 @@ public final class CommandLogs {
                 amount,
                 arguments(call),
                 session.connection().remoteAddress(),
-                new String(session.name(), StandardCharsets.US_ASCII),
+                new String(session.info().name(), StandardCharsets.US_ASCII),
                 max);
     }
 

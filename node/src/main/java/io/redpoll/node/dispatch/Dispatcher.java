@@ -17,6 +17,7 @@ import io.redpoll.node.metrics.Counters;
 import io.redpoll.node.metrics.LoopCounters;
 import io.redpoll.node.pubsub.Invalidator;
 import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.ClientOptions;
 import io.redpoll.node.session.HttpRequestGuard;
 import io.redpoll.node.session.Runner;
 import io.redpoll.node.session.Session;
@@ -296,7 +297,7 @@ public final class Dispatcher implements Runner {
         timer.next(command, current);
         var reply = session.reply();
         mark = reply.size();
-        session.runs(command.name);
+        session.info().countCommand(command.name);
         var call = call(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.refuse(call.at(0), session)) {
             return true;
@@ -348,10 +349,10 @@ public final class Dispatcher implements Runner {
             long beganNs = timer.sinceNs();
             turnLimit.count(session, command, timer.now() - beganNs); // checking the user's patterns may be slow
         }
-        if (session.isAsking() && !command.name.equals("asking") && !session.isQueueing()) {
-            session.asking(false);
+        if (session.options().isAsking() && !command.name.equals("asking") && !session.isQueueing()) {
+            session.options().asking(false);
         }
-        if (session.replies() != Session.Replies.ON) {
+        if (session.options().replyMode() != ClientOptions.ReplyMode.ON) {
             session.muteFrom(mark, Admission.repliesByPush(command));
         }
         invalidator.endCommand();
@@ -367,17 +368,17 @@ public final class Dispatcher implements Runner {
     }
 
     private boolean notes(Session session) {
-        writtenBefore = session.writtenPosition();
+        writtenBefore = session.dependencies().writtenPosition();
         return true;
     }
 
     private boolean hasWrittenNothing(Session session) {
-        return session.writtenPosition() == writtenBefore;
+        return session.dependencies().writtenPosition() == writtenBefore;
     }
 
     /// Resets CLIENT CACHING, which applies to only one command or transaction (networking.c, resetClient).
     private static void forgetCaching(Session session, Command command) {
-        var mode = session.tracking();
+        var mode = session.subscriptions().tracking();
         if (mode != null && mode.isCaching() && !session.isQueueing() && !command.name.startsWith("client|")) {
             mode.caching(false);
         }
@@ -430,7 +431,7 @@ public final class Dispatcher implements Runner {
         if (failed) {
             timer.failed(command);
         }
-        timer.served(command, call, session.ofClient(), timer.sinceBegin());
+        timer.served(command, call, session.delegation().client(), timer.sinceBegin());
     }
 
     private Call call(Session session, Command command, Requests requests, int request) {

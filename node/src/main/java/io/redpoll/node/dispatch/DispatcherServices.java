@@ -156,7 +156,7 @@ final class DispatcherServices implements DispatchControl {
             if (!isTransaction) {
                 long position = recorder.endGroup();
                 if (position > 0) {
-                    session.writtenPosition(position);
+                    session.dependencies().writtenPosition(position);
                 }
             }
         }

@@ -159,26 +159,26 @@ final class Execution implements KeyChangeListener {
         }
         var session = call.session();
         var command = call.command();
-        if (session.isImportSource() && !call.isFromServer()) {
+        if (session.options().isImportSource() && !call.isFromServer()) {
             access.beginImport(session.db());
         } else {
-            access.begin(session.db(), session.isImportSource() ? Access.BEFORE_ALL : nowMs);
+            access.begin(session.db(), session.options().isImportSource() ? Access.BEFORE_ALL : nowMs);
         }
         access.watching(notifier.isNeeded() || waits.isActive());
         access.reading(command.isRead);
         removedNameBytes = 0;
         access.reaping(command.hasKeys() && (state.restrictions() & Admission.STOPS_CHANGES) == 0);
-        access.touching(!session.isNoTouch());
+        access.touching(!session.options().isNoTouch());
         invalidator.beginCommand();
         CommandException failure = null;
         hasRun = true;
         int mark = session.reply().size();
         boolean isReplyLost = false;
-        session.beginReply(!command.isWrite, mark);
+        session.replyLimit().beginReply(!command.isWrite, mark);
         boolean isResultIgnored =
                 session.ignoresResults() && (command.isWrite || command.isRead || command.group() == Group.SCRIPTING);
         if (isResultIgnored) {
-            session.discardReply();
+            session.replyLimit().discardReply();
         }
         try {
             if (command.isWrite && access.keys().isSnapshotRunning() && command.mayMoveToWorker()) {
@@ -201,14 +201,14 @@ final class Execution implements KeyChangeListener {
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
             failure = errorOf(command, e);
         } finally {
-            isReplyLost = session.endReply(mark);
+            isReplyLost = session.replyLimit().endReply(mark);
             if (call.count() > Dispatcher.ARGUMENTS_ON_LOOP_MAX) {
                 access.forgetSources();
             }
         }
         hasRun = true; // even if the commands that it ran were refused
         if (command.isAboutData()) {
-            session.sawData(state.masterPeriod());
+            session.dependencies().sawData(state.masterPeriod());
         }
         if (command.isRead) {
             counters.enterEpoch();
@@ -225,7 +225,7 @@ final class Execution implements KeyChangeListener {
                     ? recorder.record(call, session.db(), slot, start, length)
                     : recordKeys(call, failure, slot);
             if (position > 0) {
-                session.writtenPosition(position);
+                session.dependencies().writtenPosition(position);
             }
         }
         if (failure != null) {

@@ -47,19 +47,19 @@ public final class InternalClient implements AutoCloseable {
         this.dispatch = dispatch;
         dispatcher = dispatch.borrowDispatcher();
         dispatcher.handoff().runWithoutLoop();
-        session = Session.within(
+        session = Session.withoutClient(
                 Caller.INTERNAL, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
     }
 
     /// Makes its commands see expired keys, because they repeat those of another node, which decides when keys expire.
     public InternalClient withoutExpiry() {
-        session.importSource(true);
+        session.options().importSource(true);
         return this;
     }
 
     /// Makes its commands fail unless their slot has moved away. That is checked while the slot is locked.
     public InternalClient onlyForStaleKeys() {
-        session.limitToStaleKeys();
+        session.options().limitToStaleKeys();
         return this;
     }
 
@@ -104,7 +104,7 @@ public final class InternalClient implements AutoCloseable {
             if (requests.count() == 0) {
                 throw new IllegalArgumentException("a command is incomplete, malformed, or has too many arguments");
             }
-            if (session.isImportSource()) {
+            if (session.options().isImportSource()) {
                 requireDataCommands();
             }
             int done = dispatcher.run(session, requests);
@@ -203,7 +203,7 @@ public final class InternalClient implements AutoCloseable {
 
     /// The journal position after this client's last change.
     public long writtenPosition() {
-        return session.writtenPosition();
+        return session.dependencies().writtenPosition();
     }
 
     /// Forgets watched keys and an open transaction, and frees the buffers. Must be called exactly once.

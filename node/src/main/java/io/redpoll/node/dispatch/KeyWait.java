@@ -82,7 +82,7 @@ final class KeyWait implements Waiting {
     KeyWait(KeyWaits waits, Dispatcher home, Counters counters, Call call, AwaitedKeys awaited, int[] otherSlots) {
         this.heapBytes = KeyWaits.heapBytes(call, awaited);
         call.memory().reserve(call.command().isWrite ? 0 : call.bytesFrom(0)); // a write has done that already
-        this.session = call.session().ofClient();
+        this.session = call.session().delegation().client();
         session.hold(heapBytes); // before anything changes, because both may throw
         this.waits = waits;
         this.home = home;
@@ -331,10 +331,10 @@ final class KeyWait implements Waiting {
                 return;
             }
             if (position > 0) {
-                session.writtenPosition(position);
+                session.dependencies().writtenPosition(position);
             }
             if (reply != null) {
-                session.sawData(masterPeriod);
+                session.dependencies().sawData(masterPeriod);
                 if (session.isWaitMuted()) {
                     reply.release();
                 } else {
@@ -354,7 +354,7 @@ final class KeyWait implements Waiting {
     ///
     /// @param masterPeriod the number of this node's period as master in which the data was read
     void fail(CommandException error, long masterPeriod) {
-        end(error, () -> session.sawData(masterPeriod));
+        end(error, () -> session.dependencies().sawData(masterPeriod));
     }
 
     @Override

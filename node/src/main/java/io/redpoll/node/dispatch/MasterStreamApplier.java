@@ -53,9 +53,9 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     private static Session newSession() {
-        var session = Session.within(
+        var session = Session.withoutClient(
                 Caller.MASTER, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
-        session.importSource(true);
+        session.options().importSource(true);
         return session;
     }
 

@@ -31,7 +31,7 @@ public final class MonitorCommands implements Family {
 
     /// Replies with OK, then sends a line for each command. Has no effect if the session is a monitor already.
     void monitor(Call call) {
-        if (!call.session().isMonitor()) {
+        if (!call.session().subscriptions().isMonitor()) {
             call.reply().ok();
             monitors.add(call.session());
         }

@@ -37,18 +37,19 @@ public final class Monitors {
         unsentBytesMax = bytesMax;
     }
 
-    /// Shows every command to the session from now on, until it ends or is no longer a [monitor][Session#isMonitor()].
+    /// Shows every command to the session from now on, until it ends or is no longer a
+    /// [monitor][Subscriptions#isMonitor()].
     /// Called on the session's event loop.
     synchronized void add(Session session) {
-        if (session.isMonitor()) {
+        if (session.subscriptions().isMonitor()) {
             return;
         }
         watchers.remove(session); // before RESET
-        session.monitor(true);
+        session.subscriptions().monitor(true);
         watchers.add(session);
         any = true;
-        session.atEnd(this, () -> {
-            session.monitor(false);
+        session.onDisconnect(this, () -> {
+            session.subscriptions().monitor(false);
             removeGone();
         });
     }
@@ -67,7 +68,7 @@ public final class Monitors {
         var line = new Line(text, new Mailbox.SharedBytes(text.length));
         boolean left = false;
         for (var watcher : watchers) {
-            if (watcher.isMonitor()) {
+            if (watcher.subscriptions().isMonitor()) {
                 watcher.mailbox().put(line, unsentBytesMax.getAsLong());
             } else {
                 left = true;
@@ -79,7 +80,7 @@ public final class Monitors {
     }
 
     private synchronized void removeGone() {
-        watchers.removeIf(watcher -> !watcher.isMonitor());
+        watchers.removeIf(watcher -> !watcher.subscriptions().isMonitor());
         any = !watchers.isEmpty();
     }
 
@@ -159,7 +160,7 @@ public final class Monitors {
         /// A client that is no longer a monitor would mistake the line for the reply to its next command.
         @Override
         public void writeTo(ByteBuf out, Session to) {
-            if (to.isMonitor()) {
+            if (to.subscriptions().isMonitor()) {
                 out.writeBytes(text);
             }
         }

@@ -43,9 +43,9 @@ public final class OffloadedSession {
                     transaction != null && transaction.isOpen() ? transaction.copy() : null,
                     session.db(),
                     session.reply().protocol(),
-                    session.isReadonly(),
-                    session.isAsking(),
-                    session.isNoTouch(),
+                    session.options().isReadonly(),
+                    session.options().isAsking(),
+                    session.options().isNoTouch(),
                     session.remembersReads());
         }
     }
@@ -53,10 +53,10 @@ public final class OffloadedSession {
     /// What the command replied, and what it changed in the client's session.
     ///
     /// @param bytes the reply, which the receiver must release; null if there is none
-    /// @param position see [Session#writtenPosition()]; 0 if nothing was written
-    /// @param masterPeriod see [Session#takeDataSeen()]
+    /// @param position see [ReplyDependencies#writtenPosition()]; 0 if nothing was written
+    /// @param masterPeriod see [ReplyDependencies#takeDataSeen()]
     /// @param db the selected database: a transaction may contain SELECT
-    /// @param isReadonly see [Session#isReadonly()]: a transaction may contain READONLY
+    /// @param isReadonly see [ClientOptions#isReadonly()]: a transaction may contain READONLY
     public record Reply(@Nullable ByteBuf bytes, long position, long masterPeriod, int db, boolean isReadonly) {
         public void release() {
             if (bytes != null) {
@@ -68,7 +68,8 @@ public final class OffloadedSession {
     public OffloadedSession(DispatchContext dispatch) {
         dispatcher = dispatch.dispatcher();
         dispatcher.beOfWorker();
-        session = Session.within(Caller.CLIENT, DiscardingConnection.SCRIPT, new RespWriter(ByteBufAllocator.DEFAULT));
+        session = Session.withoutClient(
+                Caller.CLIENT, DiscardingConnection.SCRIPT, new RespWriter(ByteBufAllocator.DEFAULT));
     }
 
     /// The size of the reply in progress. Safe for any thread; the value may be slightly out of date.
@@ -85,16 +86,16 @@ public final class OffloadedSession {
             throw CommandException.NEEDS_TOO_MUCH;
         }
         parse(request);
-        session.standInFor(client.session(), client.remembersReads());
+        session.delegation().offloadFrom(client.session(), client.remembersReads());
         session.actFor(client.session());
         session.transaction(client.transaction());
         session.db(client.db());
-        session.readonly(client.isReadonly());
-        session.asking(client.isAsking());
-        session.noTouch(client.isNoTouch());
+        session.options().readonly(client.isReadonly());
+        session.options().asking(client.isAsking());
+        session.options().noTouch(client.isNoTouch());
         session.reply().truncate(0); // a command that failed because of a bug may have left its reply
         session.reply().protocol(client.protocol());
-        session.writtenPosition(0);
+        session.dependencies().writtenPosition(0);
         dispatcher.origin(origin);
         while (dispatcher.run(session, requests) == 0) {
             LockSupport.parkNanos(RETRY_NS); // held back: a hand-over or a pause
@@ -106,10 +107,10 @@ public final class OffloadedSession {
         dispatcher.releaseCachedBlocks();
         return new Reply(
                 session.reply().take(),
-                session.writtenPosition(),
-                session.takeDataSeen(),
+                session.dependencies().writtenPosition(),
+                session.dependencies().takeDataSeen(),
                 session.db(),
-                session.isReadonly());
+                session.options().isReadonly());
     }
 
     /// Serves the clients that are blocked on a key.

@@ -8,8 +8,6 @@ import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.command.ScriptCalls;
 import io.redpoll.node.error.CommandException;
-import io.redpoll.node.session.Caller;
-import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.platform.bytes.Slice;
@@ -20,8 +18,7 @@ import io.redpoll.proto.resp.RespWriter;
 final class ReplayedScript implements ScriptCalls, AutoCloseable {
     private final CommandFinder finder;
     private final Access access;
-    private final Session session = Session.within(
-            Caller.SCRIPT, DiscardingConnection.SCRIPT, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
+    private final Session session;
     private final Call call;
     private long startedMs;
     private long startedNs;
@@ -29,14 +26,13 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
     ReplayedScript(DispatchControl control, Session replay, CommandFinder finder, Access access) {
         this.finder = finder;
         this.access = access;
-        call = new Call(control, access, () -> startedMs, session, Command.UNKNOWN);
-        call.discardLongRecords();
-        session.workFor(replay);
-        // The exception ends the load, so the command need not be completed.
-        session.limitRepliesWithoutClient(bytes -> {
-            access.requireUnswappedRoom(bytes);
+        session = Session.forScripts(new RespWriter(UnpooledByteBufAllocator.DEFAULT), () -> false, bytes -> {
+            access.requireUnswappedRoom(bytes); // the exception ends the load, so the command need not be completed
             return true;
         });
+        call = new Call(control, access, () -> startedMs, session, Command.UNKNOWN);
+        call.discardLongRecords();
+        session.delegation().workFor(replay);
     }
 
     /// Begins a script.

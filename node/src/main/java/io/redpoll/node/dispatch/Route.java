@@ -58,7 +58,7 @@ final class Route {
         // Restrictions are read first, because other threads change the map and then lift a restriction.
         int restrictions = state.restrictions();
         var slots = state.slots();
-        if (session.isLimitedToStaleKeys() && !slots.isMovedAway(slot)) {
+        if (session.options().isLimitedToStaleKeys() && !slots.isMovedAway(slot)) {
             return CommandException.TRY_AGAIN;
         }
         boolean isOwn = slots.isServed(slot) || isInvited(slot, command, session, slots);
@@ -80,7 +80,7 @@ final class Route {
             return session.caller() == Caller.SCRIPT ? null : whileFrozen(restrictions);
         }
         // As in Redis, whose replicas serve the channels of their shard (cluster.c, getNodeByQuery).
-        boolean suitsReplicas = command.has(Flag.PUBSUB) || (session.isReadonly() && command.isRead);
+        boolean suitsReplicas = command.has(Flag.PUBSUB) || (session.options().isReadonly() && command.isRead);
         boolean mayStay = isOwn && suitsReplicas && !slots.isMaster();
         if (isOwn && !mayStay && (restrictions & ServingState.BETWEEN_MASTERS) != 0) {
             return LATER;
@@ -114,17 +114,17 @@ final class Route {
     /// A client that has waited goes back to the owner when the slot begins to move here. Its redirect may be from
     /// an earlier move, and its key still at the source.
     private static boolean awaitsMap(int slot, Command command, Session session, SlotMap slots) {
-        if (command.has(Flag.ASKING) && !session.isAsking()) {
-            session.asking(true);
+        if (command.has(Flag.ASKING) && !session.options().isAsking()) {
+            session.options().asking(true);
         }
         boolean isMovingKeys = slots.isArriving(slot) && !slots.isArrivingAtOnce(slot);
-        if (!session.isAsking()
+        if (!session.options().isAsking()
                 || !slots.isMaster()
                 || isMovingKeys
-                || System.nanoTime() - session.askedAtNs() >= MAP_WAIT_NS) {
+                || System.nanoTime() - session.options().askedAtNs() >= MAP_WAIT_NS) {
             return false;
         }
-        session.noteAwaitedMap();
+        session.options().noteAwaitedMap();
         return true;
     }
 
@@ -141,11 +141,12 @@ final class Route {
             return slots.isMaster() && session.caller() == Caller.INTERNAL; // the copy is not complete
         }
         if (slots.isArriving(slot)) {
-            boolean isRedirected = session.isAsking() && !session.hasAwaitedMap();
+            boolean isRedirected =
+                    session.options().isAsking() && !session.options().hasAwaitedMap();
             return slots.isMaster() && (isRedirected || command.has(Flag.ASKING) || movesKeys(command, session));
         }
         return slots.isMovedAway(slot)
-                ? session.isLimitedToStaleKeys()
+                ? session.options().isLimitedToStaleKeys()
                 : slots.isMaster() && !slots.isOwnShard(slot) && movesKeys(command, session);
     }
 
@@ -208,7 +209,8 @@ final class Route {
             return IN_TRANSIT;
         }
         if (outcome != null) {
-            session.sawData(state.masterPeriod()); // replicas must have the deletion of the keys first, see StrictGate
+            session.dependencies()
+                    .sawData(state.masterPeriod()); // replicas must have the deletion of the keys first, see StrictGate
         }
         return outcome;
     }

@@ -14,7 +14,6 @@ import io.redpoll.node.command.ScriptFlags;
 import io.redpoll.node.command.UndeclaredKeyException;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.session.Caller;
-import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.store.Access;
 import io.redpoll.platform.bytes.Slice;
@@ -46,8 +45,7 @@ final class ScriptDispatcher implements ScriptCalls {
     private final CommandFinder finder;
     private final ServingState state;
     private final HeldSlots held;
-    private final Session session =
-            Session.within(Caller.SCRIPT, DiscardingConnection.SCRIPT, new RespWriter(ByteBufAllocator.DEFAULT));
+    private final Session session;
     private final KeyPositions positions = new KeyPositions();
     private final KeyPositions outerPositions = new KeyPositions();
     private final Access access;
@@ -80,8 +78,8 @@ final class ScriptDispatcher implements ScriptCalls {
         this.state = shared.state();
         this.access = access;
         this.held = held;
-        session.scriptMayMove(() -> outerMayMove && mayRestart());
-        session.limitRepliesWithoutClient(access::tryReplicaRoom);
+        this.session = Session.forScripts(
+                new RespWriter(ByteBufAllocator.DEFAULT), () -> outerMayMove && mayRestart(), access::tryReplicaRoom);
     }
 
     /// Begins a script. Its time is measured from now on. Either the locks of its declared keys or all locks are held.
@@ -107,9 +105,9 @@ final class ScriptDispatcher implements ScriptCalls {
         clusterSlot = positions.count() > 0 ? newOuter.at(positions.at(0)).slot() : -1;
         outerMayMove = newOuter.mayMove();
         session.actFor(newOuter.session());
-        session.workFor(newOuter.session());
+        session.delegation().workFor(newOuter.session());
         session.reply().protocol(2);
-        session.writtenPosition(0);
+        session.dependencies().writtenPosition(0);
     }
 
     private boolean isFromMaster() {

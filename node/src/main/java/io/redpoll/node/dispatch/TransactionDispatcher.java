@@ -348,7 +348,7 @@ final class TransactionDispatcher {
 
     private void runLocked(Session session) {
         int mark = session.reply().size();
-        int refusals = session.outputRefusals();
+        int refusals = session.replyLimit().refusalCount();
         session.reply().array(queued.count());
         dispatcher.beginGroup();
         long entered = timer.enter();
@@ -360,18 +360,18 @@ final class TransactionDispatcher {
                     dispatcher.handoff().begin();
                 }
                 runOne(session, i, elapsedNs);
-                if (session.outputRefusals() != refusals) {
+                if (session.replyLimit().refusalCount() != refusals) {
                     session.reply().truncate(mark); // the client is closed, but all its commands must run
                 }
             }
-            if (session.outputRefusals() != refusals && session.isOffloaded()) {
-                session.ofClient().connection().close(); // it is still open if only the process had no room
+            if (session.replyLimit().refusalCount() != refusals && session.isOffloaded()) {
+                session.delegation().client().connection().close(); // it is still open if only the process had no room
             }
         } finally {
             timer.leave(entered, call);
             long position = recorder.endGroup();
             if (position > 0) {
-                session.writtenPosition(position);
+                session.dependencies().writtenPosition(position);
             }
         }
     }

@@ -285,8 +285,10 @@ final class Workers implements AutoCloseable {
         }
 
         void end(OffloadedSession.@Nullable Reply reply) {
-            if (isBlocked && reply != null && reply.position() > session.writtenPosition()) {
-                session.writtenPosition(reply.position()); // XREADGROUP has created its consumer
+            if (isBlocked
+                    && reply != null
+                    && reply.position() > session.dependencies().writtenPosition()) {
+                session.dependencies().writtenPosition(reply.position()); // XREADGROUP has created its consumer
             }
             if (isCancelled || isBlocked) {
                 release(reply);
@@ -300,13 +302,13 @@ final class Workers implements AutoCloseable {
                 if (session.isWaitMuted()) {
                     reply.release();
                 } else if (reply.bytes() != null) {
-                    session.sawData(reply.masterPeriod());
+                    session.dependencies().sawData(reply.masterPeriod());
                     session.reply().append(reply.bytes());
                 }
                 session.db(reply.db());
-                session.readonly(reply.isReadonly());
+                session.options().readonly(reply.isReadonly());
                 if (reply.position() > 0) {
-                    session.writtenPosition(reply.position());
+                    session.dependencies().writtenPosition(reply.position());
                 }
             }
             atEnd.run();

@@ -67,7 +67,8 @@ public final class DebugCommands implements Family {
     /// Replies as Redis does for each subcommand (debug.c). Subcommands that would crash the process, or that need
     /// Redis's allocator, are refused.
     void debug(Call call) {
-        if (!allowed.get().serve(isLocal(call.session().ofClient().connection().remoteAddress()))) {
+        if (!allowed.get()
+                .serve(isLocal(call.session().delegation().client().connection().remoteAddress()))) {
             throw DEBUG_NOT_ALLOWED;
         }
         var word = Ascii.toLowerCase(call.at(1).toString());

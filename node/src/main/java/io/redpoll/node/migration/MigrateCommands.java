@@ -85,8 +85,9 @@ public final class MigrateCommands implements Family {
             var outcome = run(wanted);
             session.connection().execute(() -> {
                 heap.release(bytes);
-                session.writtenPosition(Math.max(session.writtenPosition(), outcome.writtenPosition()));
-                session.sawData(beganIn);
+                session.dependencies()
+                        .writtenPosition(Math.max(session.dependencies().writtenPosition(), outcome.writtenPosition()));
+                session.dependencies().sawData(beganIn);
                 session.replyAndWake(reply -> {
                     if (outcome.error() == null) {
                         reply.simple(outcome.moved() ? "OK" : "NOKEY");

@@ -266,7 +266,7 @@ public final class DumpCommands implements Family {
     /// the source relies on that: it may have deleted or changed the key since.
     void restoreAsking(Call call) {
         if (call.session().isOffloaded()
-                && !call.session().ofClient().connection().isOpen()) {
+                && !call.session().delegation().client().connection().isOpen()) {
             throw CommandException.error("The connection is closed");
         }
         restore(call);

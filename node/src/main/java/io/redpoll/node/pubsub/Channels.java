@@ -338,7 +338,7 @@ public final class Channels {
 
     private Subscriber begin(Session session) {
         session.hold(SUBSCRIBER_HEAP_BYTES);
-        session.atEnd(this, () -> unsubscribeAll(session));
+        session.onDisconnect(this, () -> unsubscribeAll(session));
         var subscriber = new Subscriber(session, unsentBytesMax);
         subscriberOfSession.put(session, subscriber);
         return subscriber;
@@ -437,7 +437,7 @@ public final class Channels {
         message.push(3);
         message.bulk(Kind.SHARD_CHANNEL.unsubscribed);
         message.bulk(name.bytes());
-        message.integer(session.shardSubscriptions());
+        message.integer(session.subscriptions().shardChannelCount());
         session.connection().push(Objects.requireNonNull(message.take()));
     }
 

@@ -89,7 +89,7 @@ final class Invalidation implements Mailbox.PushMessage {
         if (to.reply().protocol() >= 3) {
             out.writeBytes(inResp3);
             out.writeBytes(keys.length == 0 ? NULL : keys);
-        } else if (redirected && to.isSubscriber()) {
+        } else if (redirected && to.subscriptions().isSubscriber()) {
             out.writeBytes(inResp2);
             out.writeBytes(keys.length == 0 ? NIL : keys);
         }

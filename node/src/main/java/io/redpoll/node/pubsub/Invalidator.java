@@ -81,7 +81,7 @@ public final class Invalidator {
     /// Called before a batch of this client's commands, on its event loop.
     public void beginBatch(Session session) {
         current = session;
-        changer = session.ofClient();
+        changer = session.delegation().client();
     }
 
     /// Called before a command of the session. Messages to the session wait for [#endCommand()].
@@ -102,7 +102,7 @@ public final class Invalidator {
 
     /// Called before a blocked session is served. Messages to it wait for [#release()].
     public void hold(Session blocked) {
-        served = blocked.ofClient();
+        served = blocked.delegation().client();
     }
 
     /// Called when the blocked session has its reply.
@@ -157,7 +157,7 @@ public final class Invalidator {
         if (!command.hasKeys()) {
             return;
         }
-        long id = reader.ofClient().id();
+        long id = reader.delegation().client().id();
         command.findKeys(call, positions);
         for (int i = 0; i < positions.count(); i++) {
             tracking.table().add(call.at(positions.at(i)), id);
@@ -197,7 +197,7 @@ public final class Invalidator {
         }
         tracking.prefixes().forEachOf(key, prefix -> {
             for (var tracker : prefix.sessions()) {
-                var mode = tracker.tracking();
+                var mode = tracker.subscriptions().tracking();
                 if (mode != null && !(mode.isNoLoop() && tracker == changer)) {
                     tell(tracker, mode, Invalidation.ofAll());
                 }
@@ -236,7 +236,7 @@ public final class Invalidator {
     private void tellAll(Invalidation message, @Nullable Session changer) {
         for (int i = 0; i < ids.count; i++) {
             var tracker = tracking.sessions().find(ids.ids[i]);
-            var mode = tracker == null ? null : tracker.tracking();
+            var mode = tracker == null ? null : tracker.subscriptions().tracking();
             if (tracker != null && mode != null && !mode.isBroadcast() && !(mode.isNoLoop() && tracker == changer)) {
                 tell(tracker, mode, message);
             }
@@ -247,7 +247,7 @@ public final class Invalidator {
     public void invalidateAll() {
         tracking.clear();
         for (var tracker : tracking.trackers()) {
-            var mode = tracker.tracking();
+            var mode = tracker.subscriptions().tracking();
             if (mode != null) {
                 tell(tracker, mode, Invalidation.ofAll());
             }
@@ -256,7 +256,7 @@ public final class Invalidator {
 
     private void broadcastAll() {
         for (var tracker : tracking.trackers()) {
-            var mode = tracker.tracking();
+            var mode = tracker.subscriptions().tracking();
             if (mode != null && mode.isBroadcast()) {
                 tell(tracker, mode, Invalidation.ofAll());
             }
@@ -282,7 +282,7 @@ public final class Invalidator {
     }
 
     private void tellOf(List<byte[]> keys, Invalidation ofAllKeys, Session tracker) {
-        var mode = tracker.tracking();
+        var mode = tracker.subscriptions().tracking();
         if (mode == null) {
             return;
         }

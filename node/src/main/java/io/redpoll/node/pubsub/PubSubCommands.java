@@ -82,8 +82,9 @@ public final class PubSubCommands implements Family {
 
     private static int count(Session session, Kind kind) {
         return kind == Kind.SHARD_CHANNEL
-                ? session.shardSubscriptions()
-                : session.subscriptions() + session.patternSubscriptions();
+                ? session.subscriptions().shardChannelCount()
+                : session.subscriptions().channelCount()
+                        + session.subscriptions().patternCount();
     }
 
     final Command unsubscribe = listens("unsubscribe [channel [channel ...]]")

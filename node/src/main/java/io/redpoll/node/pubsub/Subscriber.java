@@ -41,10 +41,11 @@ final class Subscriber {
 
     /// Updates the session's number of subscriptions.
     void count() {
-        session.subscriptions(
-                to(Kind.CHANNEL).size(),
-                to(Kind.PATTERN).size(),
-                to(Kind.SHARD_CHANNEL).size());
+        session.subscriptions()
+                .setCounts(
+                        to(Kind.CHANNEL).size(),
+                        to(Kind.PATTERN).size(),
+                        to(Kind.SHARD_CHANNEL).size());
     }
 
     /// Runs a check of the subscriptions on the session's event loop. Does nothing if one is pending, so that tasks

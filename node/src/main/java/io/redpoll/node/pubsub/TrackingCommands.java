@@ -58,7 +58,8 @@ public final class TrackingCommands implements Family {
         if (call.at(2).is("OFF")) {
             tracking.end(call.session());
         } else if (call.at(2).is("ON")) {
-            tracking.begin(call.session(), wanted.after(call.session().tracking()));
+            tracking.begin(
+                    call.session(), wanted.after(call.session().subscriptions().tracking()));
         } else {
             throw SYNTAX;
         }
@@ -72,7 +73,7 @@ public final class TrackingCommands implements Family {
 
     /// Replies with OK.
     void clientCaching(Call call) {
-        var mode = call.session().tracking();
+        var mode = call.session().subscriptions().tracking();
         if (mode == null) {
             throw error(
                     "CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode"
@@ -99,7 +100,7 @@ public final class TrackingCommands implements Family {
     /// Replies with the id of the client that gets the messages; 0 if it is this one, -1 if the client does not use
     /// tracking.
     void clientGetredir(Call call) {
-        call.reply().integer(redirect(call.session().tracking()));
+        call.reply().integer(redirect(call.session().subscriptions().tracking()));
     }
 
     private static long redirect(@Nullable KeyTracking mode) {
@@ -113,7 +114,7 @@ public final class TrackingCommands implements Family {
 
     /// Replies with a map: flags, redirect as for [#clientGetredir(Call)], and prefixes.
     void clientTrackinginfo(Call call) {
-        var mode = call.session().tracking();
+        var mode = call.session().subscriptions().tracking();
         var reply = call.reply();
         reply.map(3);
         reply.bulk("flags");

@@ -97,7 +97,7 @@ public final class ReplicaWaits {
         Wait(Session session, boolean durable, int local, int replicas) {
             this.session = session;
             // the journal may have been replaced by a shorter one
-            this.position = Math.min(session.writtenPosition(), journal.end());
+            this.position = Math.min(session.dependencies().writtenPosition(), journal.end());
             this.durable = durable;
             this.local = local;
             this.replicas = replicas;

@@ -339,6 +339,6 @@ public final class ReplicationCommands implements Family {
 
     /// The position in the journal after the client's last write. The writes of a running script are not included.
     private static long written(Call call) {
-        return call.session().ofCaller().writtenPosition();
+        return call.session().delegation().origin().dependencies().writtenPosition();
     }
 }

@@ -117,7 +117,7 @@ public final class RespReplicas implements AutoCloseable {
             throw CommandException.error(Feeds.TOO_MANY);
         }
         // A reply about data may have to wait for replicas or the disk, and the stream cannot wait behind it.
-        if (session.hasReplyAboutData()
+        if (session.dependencies().hasReplyAboutData()
                 || session.reply().size() + session.connection().outputBytes() > PENDING_BYTES_MAX) {
             throw CommandException.error("SYNC and PSYNC are invalid with pending output");
         }
@@ -126,7 +126,7 @@ public final class RespReplicas implements AutoCloseable {
             session.connection().push(before, () -> {});
         }
         session.becomeReplica();
-        session.atEnd(this, () -> replica.end("the replica has disconnected"));
+        session.onDisconnect(this, () -> replica.end("the replica has disconnected"));
         feeds.add(replica);
         return replica;
     }

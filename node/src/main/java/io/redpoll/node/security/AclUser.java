@@ -113,7 +113,7 @@ public final class AclUser implements Authorization.UserWithRules {
                 denial,
                 context == Context.EXEC ? Context.MULTI : context,
                 name,
-                call.session().ofCaller());
+                call.session().delegation().origin());
         return denial.error(name, context);
     }
 

@@ -54,7 +54,10 @@ final class PatternMatcher {
             matcher.workMax = OFFLOADED_WORK_MAX;
         } else if (call.command().mayMoveToWorker() && !call.command().has(Flag.BLOCKING)) {
             // A worker thread does not apply the rules for subscribers and monitors, which follow this check.
-            matcher.movable = session.isSubscriber() || session.isMonitor() ? null : call;
+            matcher.movable = session.subscriptions().isSubscriber()
+                            || session.subscriptions().isMonitor()
+                    ? null
+                    : call;
         }
         return matcher;
     }

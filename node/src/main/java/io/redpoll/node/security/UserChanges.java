@@ -418,7 +418,7 @@ public final class UserChanges {
     private void close(Collection<Session> clients, @Nullable Session caller) {
         for (var client : clients) {
             if (client == caller) {
-                client.closing();
+                client.markClosing();
             } else {
                 sessions.kill(client);
             }

@@ -160,7 +160,7 @@ public final class Users {
         }
         session.login(user, true);
         if (findForLogin(text(name)) != user) {
-            session.closing(); // another thread has just removed the user, and may have missed this connection
+            session.markClosing(); // another thread has just removed the user, and may have missed this connection
         }
         log.admitted(user.name(), session);
         return true;

@@ -16,6 +16,7 @@ import io.redpoll.node.command.Group;
 import io.redpoll.node.command.TextReply;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.security.Users;
+import io.redpoll.node.session.ClientOptions;
 import io.redpoll.node.session.Session;
 import io.redpoll.node.session.Sessions;
 import java.nio.charset.StandardCharsets;
@@ -93,7 +94,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK. An empty name removes the present one.
     void clientSetname(Call call) {
-        call.session().name(ClientNames.required(call.at(2)));
+        call.session().setName(ClientNames.required(call.at(2)));
         call.reply().ok();
     }
 
@@ -104,10 +105,10 @@ public final class ClientCommands implements Family {
 
     /// Replies with the name; nil if it has none.
     void clientGetname(Call call) {
-        if (call.session().name().length == 0) {
+        if (call.session().info().name().length == 0) {
             call.reply().nil();
         } else {
-            call.reply().bulk(call.session().name());
+            call.reply().bulk(call.session().info().name());
         }
     }
 
@@ -120,9 +121,9 @@ public final class ClientCommands implements Family {
     /// Replies with OK.
     void clientSetinfo(Call call) {
         if (call.at(2).is("LIB-NAME")) {
-            call.session().libraryName(ClientNames.required(call.at(3), "lib-name"));
+            call.session().setLibraryName(ClientNames.required(call.at(3), "lib-name"));
         } else if (call.at(2).is("LIB-VER")) {
-            call.session().libraryVersion(ClientNames.required(call.at(3), "lib-ver"));
+            call.session().setLibraryVersion(ClientNames.required(call.at(3), "lib-ver"));
         } else {
             throw CommandException.error("Unrecognized option '" + call.at(2) + "'");
         }
@@ -185,7 +186,7 @@ public final class ClientCommands implements Family {
 
     private void kill(Session session, Session caller) {
         if (session == caller) {
-            session.closing();
+            session.markClosing();
         } else {
             sessions.kill(session);
         }
@@ -199,14 +200,14 @@ public final class ClientCommands implements Family {
     /// Replies with OK for ON; OFF and SKIP have no reply. SKIP also suppresses the reply to the next command.
     void clientReply(Call call) {
         if (call.at(2).is("ON")) {
-            call.session().replies(Session.Replies.ON);
+            call.session().options().replyMode(ClientOptions.ReplyMode.ON);
             call.reply().ok();
         } else if (call.at(2).is("OFF")) {
-            call.session().replies(Session.Replies.OFF);
+            call.session().options().replyMode(ClientOptions.ReplyMode.OFF);
         } else if (!call.at(2).is("SKIP")) {
             throw SYNTAX;
-        } else if (call.session().replies() != Session.Replies.OFF) {
-            call.session().replies(Session.Replies.SKIP_NEXT);
+        } else if (call.session().options().replyMode() != ClientOptions.ReplyMode.OFF) {
+            call.session().options().replyMode(ClientOptions.ReplyMode.SKIP_NEXT);
         }
     }
 
@@ -217,7 +218,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientNoEvict(Call call) {
-        call.session().noEvict(isOn(call));
+        call.session().options().noEvict(isOn(call));
         call.reply().ok();
     }
 
@@ -228,7 +229,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientStrict(Call call) {
-        call.session().strict(isOn(call));
+        call.session().dependencies().strict(isOn(call));
         call.reply().ok();
     }
 
@@ -239,7 +240,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientNoTouch(Call call) {
-        call.session().noTouch(isOn(call));
+        call.session().options().noTouch(isOn(call));
         call.reply().ok();
     }
 
@@ -252,7 +253,7 @@ public final class ClientCommands implements Family {
     void clientCapa(Call call) {
         for (int i = 2; i < call.count(); i++) {
             if (call.at(i).is("redirect")) {
-                call.session().followsRedirects(true);
+                call.session().options().followsRedirects(true);
             }
         }
         call.reply().ok();
@@ -270,7 +271,7 @@ public final class ClientCommands implements Family {
         if (isOn && !isImporting.getAsBoolean()) {
             throw CommandException.error("Server is not in import mode");
         }
-        call.session().importSource(isOn);
+        call.session().options().importSource(isOn);
         call.reply().ok();
     }
 

@@ -200,9 +200,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         this.replies = new ReplyQueue(channel, this::sentReplies);
         this.runner = runner;
         this.closed = closed;
-        this.session = new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), time.nowNs());
+        this.session =
+                new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), time.nowNs(), sessions.budget());
         this.output = new ClientOutput(channel, session, time, limits, sessions, gate, replies);
-        session.countIn(sessions.budget());
         session.login(user, user != limits.defaultUser() || user.needsNoPassword());
         this.reader = new RespReader(RespLimits.UNAUTHENTICATED);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
@@ -239,7 +239,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void reject(String error) {
         sessions.reject();
         session.reply().error(error);
-        session.closing(); // at once, because a request may be read before the connection is closed
+        session.markClosing(); // at once, because a request may be read before the connection is closed
         closeAfterReply();
     }
 
@@ -265,7 +265,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         if (isHalfClosed && output.hasMoved()) {
             progressNs = time.nowNs();
-            session.active(progressNs);
+            session.info().markActive(progressNs);
         }
         if (isUnreadForLong()) {
             readsAhead = true;
@@ -293,10 +293,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         long seconds = limits.idleSeconds();
         return seconds > 0
-                && !session.isSubscriber()
+                && !session.subscriptions().isSubscriber()
                 && !session.isReplica()
                 && !session.isWaiting()
-                && time.nowNs() - session.lastActiveNs() > TimeUnit.SECONDS.toNanos(seconds);
+                && time.nowNs() - session.info().lastActiveNs() > TimeUnit.SECONDS.toNanos(seconds);
     }
 
     @Override
@@ -331,7 +331,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (input.bytes() + queuedBytes() > limits.queryBytesMax()) {
             LOG.log(Level.WARNING, "Closing client that reached max query buffer length: {0}", this);
             sessions.sentTooMuch();
-            session.closing();
+            session.markClosing();
             close();
             return;
         }
@@ -340,7 +340,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             channel.config().setAutoRead(input.bytes() < READ_AHEAD_BYTES_MAX);
         } else {
             runPending();
-            progressNs = session.lastActiveNs();
+            progressNs = session.info().lastActiveNs();
         }
         isTurnOpen = !isPlain;
         if (input.get() != null || session.isQueueing() || session.isWaiting()) { // the last two keep a copy
@@ -396,7 +396,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (session.reply().capacity() == 0) {
             session.reply().begin(deferred.lendBuffer(channel.alloc()));
         }
-        session.deliverMail();
+        session.deliverMessages();
         updateLimits();
         var requests = REQUESTS.get();
         long queueBefore = queueCapacity();
@@ -419,7 +419,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private void runAll(ByteBuf buffer, Requests requests) {
         long nowNs = time.nowNs();
-        session.active(nowNs);
+        session.info().markActive(nowNs);
         if (!isTurnOpen) {
             turnBeganNs = nowNs;
         } else if (nowNs - turnBeganNs > TURN_NS) {
@@ -450,7 +450,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             }
             if (reader.error() != null && !session.isWaiting() && !session.isClosing()) {
                 session.reply().error("ERR " + reader.error());
-                session.closing();
+                session.markClosing();
             }
             if (complete == 0 && next == from) {
                 if (to == end) {
@@ -471,7 +471,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             }
         }
         if (session.isWaiting() || !mayRunRequests()) {
-            pausedNs = Math.min(pausedNs, session.lastActiveNs());
+            pausedNs = Math.min(pausedNs, session.info().lastActiveNs());
             channel.config().setAutoRead(false);
         }
     }
@@ -540,7 +540,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             } catch (CommandException tooMuch) {
                 reader.forget();
                 session.reply().error(tooMuch.wire());
-                session.closing();
+                session.markClosing();
             }
         }
     }
@@ -632,7 +632,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// connection there afterwards.
     private void leave() {
         sessions.remove(session);
-        session.ended();
+        session.disconnected();
     }
 
     private void sentReplies() {
@@ -668,7 +668,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// @param next gets the channel without this handler, on the event loop
     void handOver(Consumer<Channel> next) {
         successor = next;
-        session.closing();
+        session.markClosing();
     }
 
     private void detach() {
@@ -711,7 +711,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (counted) {
             counted = false;
             if (SocketEviction.isEvicted(channel)) {
-                sessions.evicted();
+                sessions.budget().countEviction();
             }
             sessions.remove(session);
             sessions.budget().charge(-ClientBudget.SESSION_BYTES);
@@ -720,9 +720,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (waiting != null) {
             waiting.cancel();
         }
-        session.ended();
+        session.disconnected();
         runner.closed(session);
-        session.forget();
+        session.releaseHeap();
         isGone = true;
         session.reply().release();
         replies.close();
@@ -832,14 +832,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (running || session.isClosing()) {
             return;
         }
-        session.active(time.nowNs()); // a command may have waited for longer than `timeout`
+        session.info().markActive(time.nowNs()); // a command may have waited for longer than `timeout`
         hasYielded = false;
         readsAhead = false;
         isTurnOpen = false;
         if (!closesAfterCommand) {
             runPending();
         } else if (!session.isWaiting()) {
-            session.closing();
+            session.markClosing();
         }
         if (isInputClosed) {
             closeIfDone();
@@ -857,7 +857,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void closeIfDone() {
         boolean mayHaveMore = input.get() != null && !replies.takesMore(); // a flush may have made room only just now
         if (!session.isWaiting() && mayRunRequests() && postponed == null && !mayHaveMore) {
-            session.closing();
+            session.markClosing();
         }
         flushOrDefer();
         closeIfPeerHasLeft();
@@ -866,7 +866,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void closeAfterReply() {
         execute(() -> {
-            session.closing();
+            session.markClosing();
             flush();
         });
     }
@@ -907,7 +907,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         channel.close();
         if (loop.inEventLoop() && !running) {
-            session.closing();
+            session.markClosing();
             // At once, because the command of another client may need this memory.
             input.release();
             replies.close();
@@ -982,7 +982,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public String toString() {
-        var name = session.name();
+        var name = session.info().name();
         return "client " + session.id() + " "
                 + new String(name, 0, Math.min(name.length, NAME_BYTES_LOGGED_MAX), StandardCharsets.UTF_8) + " at "
                 + remoteAddress();

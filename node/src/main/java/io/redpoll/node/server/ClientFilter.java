@@ -93,10 +93,10 @@ final class ClientFilter {
                 skipsCaller = yesOrNo(options);
             } else if (word.equals("MAXAGE")) {
                 long seconds = positive(options.value(), "maxage");
-                criteria.put(word, session -> session.ageSeconds() >= seconds);
+                criteria.put(word, session -> session.info().ageSeconds() >= seconds);
             } else if (word.equals("IDLE")) {
                 long seconds = positive(options.value(), "idle");
-                criteria.put(word, session -> session.idleSeconds() >= seconds);
+                criteria.put(word, session -> session.info().idleSeconds() >= seconds);
             } else if (word.startsWith(NOT)) {
                 criteria.put(
                         word,
@@ -148,15 +148,15 @@ final class ClientFilter {
             case "USER" -> user(options.value());
             case "NAME" -> {
                 var name = options.value().toBytes();
-                yield session -> Arrays.equals(name, session.name());
+                yield session -> Arrays.equals(name, session.info().name());
             }
             case "LIB-NAME" -> {
                 var name = options.value().toBytes();
-                yield session -> Arrays.equals(name, session.libraryName());
+                yield session -> Arrays.equals(name, session.info().libraryName());
             }
             case "LIB-VER" -> {
                 var version = options.value().toBytes();
-                yield session -> Arrays.equals(version, session.libraryVersion());
+                yield session -> Arrays.equals(version, session.info().libraryVersion());
             }
             case "DB" -> {
                 long db = database(options.value(), isNegated);
@@ -171,7 +171,7 @@ final class ClientFilter {
             }
             case "CAPA" -> {
                 var wanted = letters(options.value(), CAPABILITIES, "capa", isNegated ? "NOT-CAPA" : "provided");
-                yield session -> wanted.isEmpty() || session.followsRedirects();
+                yield session -> wanted.isEmpty() || session.options().followsRedirects();
             }
             default -> throw SYNTAX;
         };

@@ -16,8 +16,8 @@ public final class ClientLine {
     public static String of(Session session) {
         var connection = session.connection();
         var transaction = session.transaction();
-        var command = session.lastCommand();
-        var tracking = session.tracking();
+        var command = session.info().lastCommand();
+        var tracking = session.subscriptions().tracking();
         long input = connection.inputBytes();
         long free = connection.inputBytesFree();
         long reply = session.reply().capacity();
@@ -27,14 +27,14 @@ public final class ClientLine {
                 + " addr=" + connection.remoteAddress()
                 + " laddr=" + connection.localAddress()
                 + " fd=" + connection.descriptor()
-                + " name=" + text(session.name())
-                + " age=" + session.ageSeconds()
-                + " idle=" + session.idleSeconds()
+                + " name=" + text(session.info().name())
+                + " age=" + session.info().ageSeconds()
+                + " idle=" + session.info().idleSeconds()
                 + " flags=" + flags(session)
                 + " db=" + session.db()
-                + " sub=" + session.subscriptions()
-                + " psub=" + session.patternSubscriptions()
-                + " ssub=" + session.shardSubscriptions()
+                + " sub=" + session.subscriptions().channelCount()
+                + " psub=" + session.subscriptions().patternCount()
+                + " ssub=" + session.subscriptions().shardChannelCount()
                 + " multi=" + (transaction != null && transaction.isOpen() ? transaction.count() : -1)
                 + " watch=" + (transaction == null ? 0 : transaction.watched())
                 + " qbuf=" + input
@@ -52,11 +52,11 @@ public final class ClientLine {
                 + " user=" + Ascii.truncate(session.user().name(), USER_LENGTH_MAX, "...")
                 + " redir=" + (tracking == null ? -1 : tracking.redirect())
                 + " resp=" + session.reply().protocol()
-                + " lib-name=" + text(session.libraryName())
-                + " lib-ver=" + text(session.libraryVersion())
+                + " lib-name=" + text(session.info().libraryName())
+                + " lib-ver=" + text(session.info().libraryVersion())
                 + " tot-net-in=" + connection.bytesReceived()
                 + " tot-net-out=" + connection.bytesSent()
-                + " tot-cmds=" + session.commands();
+                + " tot-cmds=" + session.info().commandCount();
     }
 
     private static String text(byte[] ascii) {
@@ -66,11 +66,11 @@ public final class ClientLine {
     /// The flags in the format of Redis (networking.c, catClientInfoString); `N` if there are none.
     static String flags(Session session) {
         var transaction = session.transaction();
-        var tracking = session.tracking();
+        var tracking = session.subscriptions().tracking();
         var flags = new StringBuilder();
         append(flags, 'S', session.isReplica());
-        append(flags, 'O', session.isMonitor());
-        append(flags, 'P', session.isSubscriber());
+        append(flags, 'O', session.subscriptions().isMonitor());
+        append(flags, 'P', session.subscriptions().isSubscriber());
         append(flags, 'x', session.isQueueing());
         append(flags, 'b', session.isWaiting());
         append(flags, 't', tracking != null);
@@ -79,10 +79,10 @@ public final class ClientLine {
         append(flags, 'd', transaction != null && transaction.isTouched());
         append(flags, 'c', session.isClosing());
         append(flags, 'U', session.connection().isLocalSocket());
-        append(flags, 'r', session.isReadonly());
-        append(flags, 'I', session.isImportSource());
-        append(flags, 'e', session.isNoEvict());
-        append(flags, 'T', session.isNoTouch());
+        append(flags, 'r', session.options().isReadonly());
+        append(flags, 'I', session.options().isImportSource());
+        append(flags, 'e', session.options().isNoEvict());
+        append(flags, 'T', session.options().isNoTouch());
         return flags.isEmpty() ? "N" : flags.toString();
     }
 

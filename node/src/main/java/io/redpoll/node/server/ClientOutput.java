@@ -134,11 +134,11 @@ final class ClientOutput {
     /// part of the replication stream.
     private void refuseToReply(ByteBuf bytes) {
         bytes.release();
-        var command = session.lastCommand();
+        var command = session.info().lastCommand();
         LOG.log(Level.WARNING, "Replica generated a reply to command ''{0}'', disconnecting it: {1}", new Object[] {
             command == null ? "" : command, session.connection()
         });
-        session.closing();
+        session.markClosing();
     }
 
     /// Closes the client if it has too many unread replies. A replica's limit is checked by the replication code
@@ -150,10 +150,11 @@ final class ClientOutput {
             return;
         }
         boolean isTooMuch = session.isAuthenticated()
-                ? unread.isTooMuch(bytes, limits.outputLimit(session.isSubscriber()), time.nowNs())
+                ? unread.isTooMuch(
+                        bytes, limits.outputLimit(session.subscriptions().isSubscriber()), time.nowNs())
                 : bytes > UNAUTHENTICATED_UNREAD_BYTES_MAX;
         if (isTooMuch && !session.isClosing()) {
-            session.closing();
+            session.markClosing();
             closeForOutput(bytes);
         }
     }
@@ -161,7 +162,8 @@ final class ClientOutput {
     /// Checks the hard limit of `client-output-buffer-limit` and the clients' memory budget. The soft limit is not
     /// checked here, because it applies only to replies that were already sent.
     boolean takesReply(long bytes) {
-        long hardBytes = limits.outputLimit(session.isSubscriber()).hardBytes();
+        long hardBytes =
+                limits.outputLimit(session.subscriptions().isSubscriber()).hardBytes();
         long unreadBytes = bytes() + bytes;
         boolean isTooMuch = hardBytes > 0 && unreadBytes > hardBytes;
         if (!isTooMuch && sessions.budget().takesReply(session, bytes)) {

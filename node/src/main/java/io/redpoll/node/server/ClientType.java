@@ -33,6 +33,6 @@ enum ClientType {
         if (session.isReplica()) {
             return REPLICA;
         }
-        return session.isSubscriber() ? PUBSUB : NORMAL;
+        return session.subscriptions().isSubscriber() ? PUBSUB : NORMAL;
     }
 }

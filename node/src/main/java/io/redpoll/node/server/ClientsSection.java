@@ -38,7 +38,7 @@ public final class ClientsSection implements InfoSection {
         long watching = 0;
         for (var session : sessions.all()) {
             replicas += session.isReplica() ? 1 : 0;
-            subscribers += session.isSubscriber() ? 1 : 0;
+            subscribers += session.subscriptions().isSubscriber() ? 1 : 0;
             var transaction = session.transaction();
             watching += transaction == null || transaction.watched() == 0 ? 0 : 1;
         }
@@ -53,7 +53,7 @@ public final class ClientsSection implements InfoSection {
                 .line(
                         "tracking_clients",
                         sessions.all().stream()
-                                .filter(session -> session.tracking() != null)
+                                .filter(session -> session.subscriptions().tracking() != null)
                                 .count())
                 .line("pubsub_clients", subscribers)
                 .line("watching_clients", watching)

@@ -56,7 +56,7 @@ public final class ConnectionCommands implements Family {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
         var reply = call.reply();
-        if (call.session().isSubscriber() && reply.protocol() < 3) {
+        if (call.session().subscriptions().isSubscriber() && reply.protocol() < 3) {
             reply.array(2);
             reply.bulk("pong");
             if (call.count() == 2) {
@@ -90,7 +90,7 @@ public final class ConnectionCommands implements Family {
     /// Replies with OK, then closes.
     void quit(Call call) {
         call.reply().ok();
-        call.session().closing();
+        call.session().markClosing();
     }
 
     final Command reset = runs("reset", NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, ALLOW_BUSY)
@@ -170,7 +170,7 @@ public final class ConnectionCommands implements Family {
             throw CommandException.HELLO_WITHOUT_AUTH;
         }
         if (name != null) {
-            session.name(name);
+            session.setName(name);
         }
         call.reply().protocol(protocol);
         replyGreeting(call, greeting.role());

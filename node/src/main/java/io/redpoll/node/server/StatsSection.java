@@ -115,7 +115,7 @@ public final class StatsSection implements InfoSection {
                 .line("expired_time_cap_reached_count", 0)
                 .line("expire_cycle_cpu_milliseconds", counters.expiringNs.sum() / 1_000_000)
                 .line("evicted_keys", counters.evictedKeys.sum())
-                .line("evicted_clients", sessions.evictions())
+                .line("evicted_clients", sessions.budget().evictions())
                 .line("evicted_scripts", counters.evictedScripts.sum())
                 .line("client_query_buffer_limit_disconnections", sessions.queryLimitDisconnections())
                 .line("client_output_buffer_limit_disconnections", sessions.outputLimitDisconnections())

@@ -146,7 +146,7 @@ final class TlsHandshakes {
         if (sessionCount.get() > GROWING_SESSIONS_MAX
                 && ceiling.isExhausted()
                 && channel.pipeline().get(Http2ConnectionHandler.class) == null) {
-            sessions.evicted();
+            sessions.budget().countEviction();
             channel.close();
         }
     }
@@ -164,7 +164,7 @@ final class TlsHandshakes {
         for (var channel : newest) {
             var encryption = channel.pipeline().context(SslHandler.class);
             if (encryption != null) {
-                sessions.evicted();
+                sessions.budget().countEviction();
                 encryption.close(); // gRPC's handler would wait for its calls
             }
         }

@@ -53,7 +53,7 @@ public final class UpgradeCommands implements Family {
                 || !(session.user() instanceof AclUser user)) {
             throw CommandException.error("UPGRADE needs a TCP connection");
         }
-        if (session.isSubscriber() || session.isMonitor() || session.isReplica()) {
+        if (session.subscriptions().isSubscriber() || session.subscriptions().isMonitor() || session.isReplica()) {
             throw CommandException.error("UPGRADE is not allowed after SUBSCRIBE, MONITOR or PSYNC");
         }
         var peer = rights.of(user);

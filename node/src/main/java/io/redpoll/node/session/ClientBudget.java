@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -119,7 +120,11 @@ public final class ClientBudget {
     private static final Comparator<Holder> BY_SIZE = Comparator.comparingLong(Holder::bytes);
 
     private final Limits limits;
-    private final Sessions sessions;
+
+    /// The connected clients by id. The budget removes those that it closes.
+    private final Map<Long, Session> sessions;
+
+    private final LongAdder evictions = new LongAdder();
 
     /// Clients whose connections are being closed to make room. Their memory has not been freed yet.
     /// Each has the heap that it [held][Session#heldBytes()] at that time.
@@ -133,7 +138,7 @@ public final class ClientBudget {
 
     private final AtomicLong uncheckedBytes = new AtomicLong();
 
-    ClientBudget(Limits limits, Sessions sessions) {
+    ClientBudget(Limits limits, Map<Long, Session> sessions) {
         this.limits = limits;
         this.sessions = sessions;
     }
@@ -196,7 +201,7 @@ public final class ClientBudget {
 
     /// Whether the process and its heap really have room for another connection.
     public boolean hasRoomForConnection() {
-        return (sessions.count() < EXHAUSTED_CONNECTIONS_MAX || !MemoryCeiling.PROCESS.isExhausted())
+        return (sessions.size() < EXHAUSTED_CONNECTIONS_MAX || !MemoryCeiling.PROCESS.isExhausted())
                 && MeasuredHeap.allowsGrowth(heap.usedBytes() + SESSION_BYTES, SESSION_BYTES);
     }
 
@@ -239,7 +244,7 @@ public final class ClientBudget {
     public boolean takesReply(Session session, long bytes) {
         long buffers = bufferBytes() + bytes;
 
-        long configured = session.isNoEvict() ? 0 : limits.clientMemoryMax();
+        long configured = session.options().isNoEvict() ? 0 : limits.clientMemoryMax();
         boolean isConfigured = configured > 0 && buffers > configured;
         if ((bytes <= SHORT_REPLY_BYTES_MAX || hasRoom(bytes)) && !isConfigured) {
             return true;
@@ -264,7 +269,7 @@ public final class ClientBudget {
     private long buffersMax(long usedBytes) {
         var ceiling = MemoryCeiling.PROCESS;
         long max = limits.clientBuffersMax();
-        long least = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.count());
+        long least = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.size());
         return Math.clamp(usedBytes + ceiling.unreservedBytes() - ceiling.bytes() / 16, least, max);
     }
 
@@ -285,12 +290,12 @@ public final class ClientBudget {
     }
 
     private long ofAll() {
-        return sessions.all().stream().mapToLong(ClientBudget::counted).sum();
+        return sessions.values().stream().mapToLong(ClientBudget::counted).sum();
     }
 
     /// How much memory closing the client would free; 0 if `maxmemory-clients` does not apply to it.
     private static long evictable(Session session) {
-        return session.isNoEvict() ? 0 : counted(session);
+        return session.options().isNoEvict() ? 0 : counted(session);
     }
 
     /// Closes the clients that use the most memory, until `excess` bytes will be free.
@@ -317,12 +322,12 @@ public final class ClientBudget {
     }
 
     private Stream<Holder> holders(ToLongFunction<Session> held) {
-        return sessions.all().stream().map(session -> new Holder(session, held.applyAsLong(session)));
+        return sessions.values().stream().map(session -> new Holder(session, held.applyAsLong(session)));
     }
 
     private @Nullable Holder largest(ToLongFunction<Session> held) {
         Holder largest = null;
-        for (var session : sessions.all()) {
+        for (var session : sessions.values()) {
             long bytes = held.applyAsLong(session);
             if (bytes > 0 && (largest == null || bytes > largest.bytes())) {
                 largest = new Holder(session, bytes);
@@ -348,7 +353,7 @@ public final class ClientBudget {
             closeIfBuffersKeepTooMuch();
         }
         SocketEviction.check();
-        if (sessions.count() > CONNECTIONS_IN_RESERVE_MAX) {
+        if (sessions.size() > CONNECTIONS_IN_RESERVE_MAX) {
             closeIfHeapIsExhausted();
         }
     }
@@ -359,7 +364,7 @@ public final class ClientBudget {
         if (limits.pollHeapExhaustion()) {
             holders(ClientBudget::counted)
                     .sorted(BY_SIZE.reversed())
-                    .limit(sessions.count() / 8)
+                    .limit(sessions.size() / 8)
                     .forEach(this::close);
         }
     }
@@ -384,10 +389,10 @@ public final class ClientBudget {
     private synchronized void closeLargest(long bytesMax, boolean everybody) {
         long total = 0;
         var candidates = new ArrayList<Holder>();
-        for (var session : sessions.all()) {
+        for (var session : sessions.values()) {
             long bytes = counted(session);
             total += bytes;
-            if (bytes > 0 && (everybody || !session.isNoEvict())) {
+            if (bytes > 0 && (everybody || !session.options().isNoEvict())) {
                 candidates.add(new Holder(session, bytes));
             }
         }
@@ -406,7 +411,7 @@ public final class ClientBudget {
 
     /// Closes a client for whose messages [#takesReply(Session, long)] has found no room.
     synchronized void close(Session session) {
-        if (sessions.find(session.id()) == session) {
+        if (sessions.get(session.id()) == session) {
             close(new Holder(session, of(session)));
         }
         session.mailbox().discard();
@@ -422,7 +427,17 @@ public final class ClientBudget {
         if (leaving.putIfAbsent(session, heldBytes) == null) {
             leavingHeldBytes += heldBytes;
         }
-        sessions.evicted();
-        sessions.kill(session);
+        countEviction();
+        sessions.remove(session.id());
+        session.kill();
+    }
+
+    /// Counts a client that was closed because all clients together used too much memory.
+    public void countEviction() {
+        evictions.increment();
+    }
+
+    public long evictions() {
+        return evictions.sum();
     }
 }

@@ -25,7 +25,7 @@ public final class HttpRequestGuard {
                 Level.WARNING,
                 "Possible attack: {0} sent an HTTP request, perhaps from a malicious web page. Closing the connection",
                 session.connection());
-        session.closing();
+        session.markClosing();
         session.connection().close();
         return true;
     }

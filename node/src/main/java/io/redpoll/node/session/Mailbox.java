@@ -173,7 +173,7 @@ public final class Mailbox {
             if (fits && !chunk.isReadable()) {
                 chunk.release();
             } else if (budget == null || (fits && budget.takesReply(session, chunk.readableBytes()))) {
-                session.sawMessages();
+                session.dependencies().sawMessages();
                 receiver.accept(chunk);
             } else {
                 chunk.release();

@@ -17,7 +17,6 @@ public final class Sessions {
     private final ClientBudget budget;
     private volatile long receivedBefore;
     private final LongAdder rejected = new LongAdder();
-    private final LongAdder evicted = new LongAdder();
     private final LongAdder tooMuchUnread = new LongAdder();
     private final LongAdder tooMuchSent = new LongAdder();
     private final LongAdder reads = new LongAdder();
@@ -30,7 +29,7 @@ public final class Sessions {
     }
 
     public Sessions(ClientBudget.Limits limits) {
-        budget = new ClientBudget(limits, this);
+        budget = new ClientBudget(limits, sessionOfId);
     }
 
     /// The budget that limits the memory of these clients.
@@ -51,12 +50,10 @@ public final class Sessions {
         sessionOfId.remove(session.id());
     }
 
-    /// Closes a client from any thread. Its messages are dropped at once, because the budget cannot find it any more,
-    /// and its event loop may be busy.
+    /// Removes a client and closes it at once, from any thread.
     public void kill(Session session) {
         remove(session);
-        session.mailbox().discard();
-        session.connection().close();
+        session.kill();
     }
 
     public SurplusConnections surplus() {
@@ -83,15 +80,6 @@ public final class Sessions {
 
     public long rejected() {
         return rejected.sum();
-    }
-
-    /// Counts a client that was closed because all clients together used too much memory.
-    public void evicted() {
-        evicted.increment();
-    }
-
-    public long evictions() {
-        return evicted.sum();
     }
 
     /// Counts a client that was closed by `client-output-buffer-limit`.

@@ -39,7 +39,7 @@ public final class JournalGate implements ReplyGate {
 
     @Override
     public @Nullable Condition condition(Session session) {
-        long position = session.writtenPosition();
+        long position = session.dependencies().writtenPosition();
         return isReserved(position) || isHolding() ? condition() : unreserved.reply(Long.MAX_VALUE, position, 0);
     }
 

@@ -28,18 +28,18 @@ public final class LeaseGate implements ReplyGate {
 
     @Override
     public @Nullable Condition condition(Session session) {
-        boolean hasWritten = session.takeWritten();
+        boolean hasWritten = session.dependencies().takeWritten();
         var before = first.condition(session);
         return hasWritten && lease.isNeeded() && !isStrict(session) ? afterWrite(before) : before;
     }
 
     @Override
     public boolean followsStream(Session session) {
-        return session.hasWritten() && first.repliesBeforeReplication() && !isStrict(session);
+        return session.dependencies().hasWritten() && first.repliesBeforeReplication() && !isStrict(session);
     }
 
     private boolean isStrict(Session session) {
-        return first.config().isStrict() && session.isStrict();
+        return first.config().isStrict() && session.dependencies().isStrict();
     }
 
     private @Nullable Condition afterWrite(@Nullable Condition before) {

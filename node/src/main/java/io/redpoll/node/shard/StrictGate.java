@@ -5,6 +5,7 @@ import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.config.StrictConfig.Durability;
 import io.redpoll.node.config.StrictConfig.Reads;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.session.ReplyDependencies;
 import io.redpoll.node.session.ReplyGate;
 import io.redpoll.node.session.Session;
 import io.redpoll.platform.time.MonotonicClock;
@@ -92,14 +93,14 @@ public final class StrictGate implements ReplyGate {
 
     @Override
     public @Nullable Condition condition(Session session) {
-        long seenIn = session.takeDataSeen();
-        boolean hasMessages = session.takeMessagesSeen();
-        boolean isStrict = session.takeStrict();
+        long seenIn = session.dependencies().takeDataSeen();
+        boolean hasMessages = session.dependencies().takeMessagesSeen();
+        boolean isStrict = session.dependencies().takeStrict();
         var now = config;
         if (!now.isStrict() || !isStrict) {
             return local.condition(session);
         }
-        if (seenIn == Session.NOTHING_SEEN) {
+        if (seenIn == ReplyDependencies.NOTHING_SEEN) {
             long masterPeriod = state.masterPeriod();
             return hasMessages && masterPeriod != 0 ? condition(now, masterPeriod) : null;
         }

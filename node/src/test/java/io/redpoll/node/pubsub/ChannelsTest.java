@@ -37,8 +37,8 @@ class ChannelsTest {
         assertEquals("*3\r\n$12\r\nsunsubscribe\r\n$4\r\ngoes\r\n:1\r\n", kept.heard.toString());
         assertEquals(">3\r\n$12\r\nsunsubscribe\r\n$4\r\ngoes\r\n:0\r\n", other.heard.toString());
         assertEquals(1, channels.shardChannelCount());
-        assertEquals(1, kept.session.shardSubscriptions());
-        assertEquals(1, other.session.subscriptions());
+        assertEquals(1, kept.session.subscriptions().shardChannelCount());
+        assertEquals(1, other.session.subscriptions().channelCount());
         assertEquals(1, channels.publishInShard(Slice.of("stays"), Slice.of("m")));
         assertEquals(0, channels.publishInShard(Slice.of("goes"), Slice.of("m")));
     }
@@ -107,7 +107,7 @@ class ChannelsTest {
 
         assertEquals(1, tasks.size());
         tasks.getFirst().run();
-        assertEquals(0, session.shardSubscriptions());
+        assertEquals(0, session.subscriptions().shardChannelCount());
     }
 
     /// A client whose event loop is the caller's thread.

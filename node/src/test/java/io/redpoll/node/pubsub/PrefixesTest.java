@@ -69,7 +69,8 @@ class PrefixesTest {
     }
 
     private static Session session() {
-        return Session.within(Caller.CLIENT, DiscardingConnection.INSTANCE, new RespWriter(ByteBufAllocator.DEFAULT));
+        return Session.withoutClient(
+                Caller.CLIENT, DiscardingConnection.INSTANCE, new RespWriter(ByteBufAllocator.DEFAULT));
     }
 
     private static String text(SplittableRandom random, int partBytes) {

@@ -66,8 +66,8 @@ class ClientBudgetTest {
                     }
                     return method.getReturnType() == long.class ? 0L : name;
                 });
-        var session = new Session(sessions.nextId(), connection, new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0)
-                .countIn(sessions.budget());
+        var session = new Session(
+                sessions.nextId(), connection, new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0, sessions.budget());
         sessions.add(session);
         return session;
     }
@@ -93,7 +93,7 @@ class ClientBudgetTest {
         other.hold(200);
 
         assertEquals(List.of("greedy"), closed);
-        greedy.forget();
+        greedy.releaseHeap();
         other.hold(600);
         assertThrows(CommandException.class, () -> other.hold(100));
     }
@@ -112,7 +112,7 @@ class ClientBudgetTest {
     void clientThatHasGoneHoldsNothing() {
         var gone = client("gone");
         gone.hold(1000);
-        gone.forget();
+        gone.releaseHeap();
         gone.hold(-1000);
         client("other").hold(1000);
         assertEquals(List.of(), closed);
@@ -123,7 +123,7 @@ class ClientBudgetTest {
         var client = client("client");
         assertTrue(sessions.budget().takesReply(client, CONFIGURED_BYTES_MAX / 2));
         assertFalse(sessions.budget().takesReply(client, CONFIGURED_BYTES_MAX + 1));
-        client.noEvict(true);
+        client.options().noEvict(true);
         assertTrue(sessions.budget().takesReply(client, CONFIGURED_BYTES_MAX + 1));
     }
 
@@ -147,11 +147,11 @@ class ClientBudgetTest {
             }
         });
         var session = new Session(
-                        small.nextId(),
-                        DiscardingConnection.INSTANCE,
-                        new RespWriter(UnpooledByteBufAllocator.DEFAULT),
-                        0)
-                .countIn(small.budget());
+                small.nextId(),
+                DiscardingConnection.INSTANCE,
+                new RespWriter(UnpooledByteBufAllocator.DEFAULT),
+                0,
+                small.budget());
         small.add(session);
         var copies = new AtomicInteger();
 

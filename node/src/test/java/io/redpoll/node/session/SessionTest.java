@@ -28,10 +28,10 @@ class SessionTest {
         var ended = new ArrayList<String>();
         var session =
                 new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
-        session.atEnd("monitor", () -> ended.add("monitor"));
-        session.atEnd("subscriber", () -> ended.add("subscriber"));
-        session.atEnd("monitor", () -> ended.add("monitor again"));
-        session.ended();
+        session.onDisconnect("monitor", () -> ended.add("monitor"));
+        session.onDisconnect("subscriber", () -> ended.add("subscriber"));
+        session.onDisconnect("monitor", () -> ended.add("monitor again"));
+        session.disconnected();
         assertEquals(List.of("monitor again", "subscriber"), ended);
     }
 
@@ -41,14 +41,14 @@ class SessionTest {
         var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         var session = limitedSession(reply);
         reply.ok();
-        session.beginReply(false, reply.size());
+        session.replyLimit().beginReply(false, reply.size());
         int mark = reply.size();
         for (int i = 0; i < 100; i++) {
             reply.bulk(ELEMENT);
         }
         reply.arrayFrom(mark + 2 * ELEMENT.length, 100);
         assertTrue(reply.capacity() <= 10 * ELEMENT.length, () -> reply.capacity() + " bytes");
-        assertTrue(session.endReply(mark));
+        assertTrue(session.replyLimit().endReply(mark));
         assertTrue(session.isClosing());
         assertEquals(5, reply.size());
         reply.clear();
@@ -64,11 +64,11 @@ class SessionTest {
             reply.append(Unpooled.wrappedBuffer(replies).writerIndex(BufferTooLongException.BYTES_MAX - 100));
         }
         int mark = reply.size();
-        session.beginReply(false, mark);
+        session.replyLimit().beginReply(false, mark);
 
         reply.bulk(new byte[1000]);
 
-        assertTrue(session.endReply(mark));
+        assertTrue(session.replyLimit().endReply(mark));
         assertTrue(session.isClosing());
         reply.clear();
     }
@@ -90,8 +90,8 @@ class SessionTest {
         var session = limitedSession(reply);
 
         for (int i = 0; i < 100; i++) {
-            session.beginReply(true, reply.size());
-            session.endReply(reply.size());
+            session.replyLimit().beginReply(true, reply.size());
+            session.replyLimit().endReply(reply.size());
             reply.error(ELEMENT);
         }
 
@@ -103,7 +103,9 @@ class SessionTest {
     @Test
     void droppedReplyTakesNoMemoryForALongString() {
         var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-        Session.within(Caller.REPLAY, DiscardingConnection.INSTANCE, reply).discardReplies();
+        Session.withoutClient(Caller.REPLAY, DiscardingConnection.INSTANCE, reply)
+                .replyLimit()
+                .discardReplies();
 
         reply.bulk(Slice.of(new byte[2 << 20]));
 
@@ -113,10 +115,10 @@ class SessionTest {
     @Test
     void droppedReplyReservesNoMemory() {
         var reply = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-        var session = Session.within(Caller.REPLAY, DiscardingConnection.INSTANCE, reply);
-        session.discardReplies();
+        var session = Session.withoutClient(Caller.REPLAY, DiscardingConnection.INSTANCE, reply);
+        session.replyLimit().discardReplies();
 
-        session.reserveReply(2 << 20);
+        session.replyLimit().reserve(2 << 20);
 
         assertEquals(0, reply.capacity());
     }

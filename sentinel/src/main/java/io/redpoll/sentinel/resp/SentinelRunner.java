@@ -88,7 +88,7 @@ final class SentinelRunner implements Runner, DispatchControl {
     private void run(Session session, Command command, Requests requests, int request) {
         var reply = session.reply();
         int mark = reply.size();
-        session.runs(command.name);
+        session.info().countCommand(command.name);
         var next = begin(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.refuse(next.at(0), session)) {
             return;
@@ -136,7 +136,7 @@ final class SentinelRunner implements Runner, DispatchControl {
     }
 
     private static void execute(Call call, int mark) {
-        call.session().beginReply(/* mayEnd= */ true, mark);
+        call.session().replyLimit().beginReply(/* isAbortable= */ true, mark);
         try {
             call.command().handler.run(call);
         } catch (BufferTooLongException tooLong) {
@@ -144,7 +144,7 @@ final class SentinelRunner implements Runner, DispatchControl {
         } catch (TextTooLongException tooLong) {
             throw CommandException.TEXT_TOO_LONG;
         } finally {
-            call.session().endReply(mark);
+            call.session().replyLimit().endReply(mark);
             call.memory().release();
         }
     }

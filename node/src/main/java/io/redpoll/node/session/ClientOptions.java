@@ -1,0 +1,135 @@
+package io.redpoll.node.session;
+
+/// The modes that a client has chosen with READONLY, ASKING and the subcommands of CLIENT.
+///
+/// Owned by the event loop of its session. Other threads may read values that are slightly out of date.
+public final class ClientOptions {
+    /// Which replies the client gets, as set by CLIENT REPLY.
+    public enum ReplyMode {
+        ON,
+        OFF,
+        /// [#SKIP] from the next command on.
+        SKIP_NEXT,
+        /// No reply to the current command.
+        SKIP
+    }
+
+    private boolean readonly;
+    private boolean asking;
+    private long askedAtNs;
+    private boolean hasAwaitedMap;
+    private boolean noEvict;
+    private boolean noTouch;
+    private boolean importSource;
+    private boolean isLimitedToStaleKeys;
+    private boolean followsRedirects;
+    private ReplyMode replyMode = ReplyMode.ON;
+
+    ClientOptions() {}
+
+    /// Whether READONLY allows the client to read from a replica.
+    public boolean isReadonly() {
+        return readonly;
+    }
+
+    public void readonly(boolean is) {
+        readonly = is;
+    }
+
+    /// Whether the previous command was ASKING.
+    public boolean isAsking() {
+        return asking;
+    }
+
+    public void asking(boolean is) {
+        asking = is;
+        askedAtNs = is ? System.nanoTime() : 0;
+        hasAwaitedMap = false;
+    }
+
+    /// Whether a command has waited for a newer cluster map since ASKING.
+    public boolean hasAwaitedMap() {
+        return hasAwaitedMap;
+    }
+
+    public void noteAwaitedMap() {
+        hasAwaitedMap = true;
+    }
+
+    /// When ASKING was received; only while [#isAsking()].
+    public long askedAtNs() {
+        return askedAtNs;
+    }
+
+    /// Whether `maxmemory-clients` does not apply to the client (CLIENT NO-EVICT).
+    public boolean isNoEvict() {
+        return noEvict;
+    }
+
+    public void noEvict(boolean is) {
+        noEvict = is;
+    }
+
+    /// Whether its commands leave the access times of keys unchanged (CLIENT NO-TOUCH).
+    public boolean isNoTouch() {
+        return noTouch;
+    }
+
+    public void noTouch(boolean is) {
+        noTouch = is;
+    }
+
+    /// Whether the client imports data from a server that decides when keys expire (CLIENT IMPORT-SOURCE). Its commands
+    /// treat no key as expired.
+    public boolean isImportSource() {
+        return importSource;
+    }
+
+    public void importSource(boolean is) {
+        importSource = is;
+    }
+
+    /// Whether its commands may use only slots that have moved to another shard.
+    public boolean isLimitedToStaleKeys() {
+        return isLimitedToStaleKeys;
+    }
+
+    public void limitToStaleKeys() {
+        isLimitedToStaleKeys = true;
+    }
+
+    /// Whether the client has declared with CLIENT CAPA that it understands redirects outside a cluster.
+    public boolean followsRedirects() {
+        return followsRedirects;
+    }
+
+    public void followsRedirects(boolean is) {
+        followsRedirects = is;
+    }
+
+    public ReplyMode replyMode() {
+        return replyMode;
+    }
+
+    public void replyMode(ReplyMode mode) {
+        replyMode = mode;
+    }
+
+    /// Copies the options that decide how a command runs.
+    void copyFrom(ClientOptions client) {
+        readonly = client.readonly;
+        asking(client.asking);
+        noTouch = client.noTouch;
+        importSource = client.importSource;
+    }
+
+    void reset() {
+        readonly = false;
+        asking = false;
+        noEvict = false;
+        noTouch = false;
+        importSource = false;
+        followsRedirects = false;
+        replyMode = ReplyMode.ON;
+    }
+}

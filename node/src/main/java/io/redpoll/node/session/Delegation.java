@@ -1,0 +1,57 @@
+package io.redpoll.node.session;
+
+import org.jspecify.annotations.Nullable;
+
+/// The client for which a session works. A worker thread, a script and the retry of a blocked command each have a
+/// session of their own, which runs commands on behalf of a client. A client's own session works for itself.
+///
+/// Used by the thread of its session.
+public final class Delegation {
+    private final Session session;
+
+    /// Null unless the session is offloaded.
+    private @Nullable Session offloadedFrom;
+
+    /// The session whose limits apply to the replies; null if it is [#client()].
+    private @Nullable Session recipient;
+
+    private boolean remembersReads;
+
+    Delegation(Session session) {
+        this.session = session;
+    }
+
+    /// Marks the session as one that runs a client's command on another thread.
+    ///
+    /// @param remembers whether the keys that the command reads count as cached by the client (CLIENT TRACKING)
+    public void offloadFrom(Session client, boolean remembers) {
+        offloadedFrom = client;
+        remembersReads = remembers;
+    }
+
+    /// For a script or a retry: makes the replies to its commands count towards the limits of the calling client.
+    public void workFor(Session caller) {
+        recipient = caller.delegation().client();
+    }
+
+    /// The client's session if the session is offloaded, otherwise the session itself.
+    public Session client() {
+        var client = offloadedFrom;
+        return client == null ? session : client;
+    }
+
+    /// The session that has sent the command, even if a script or another thread runs it.
+    public Session origin() {
+        var origin = recipient;
+        return origin == null ? client() : origin;
+    }
+
+    boolean isOffloaded() {
+        return offloadedFrom != null;
+    }
+
+    /// Valid only if the session is offloaded.
+    boolean remembersReads() {
+        return remembersReads;
+    }
+}

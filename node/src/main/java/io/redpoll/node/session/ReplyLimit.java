@@ -1,0 +1,154 @@
+package io.redpoll.node.session;
+
+import io.redpoll.node.error.CommandException;
+import io.redpoll.platform.bytes.BufferTooLongException;
+import io.redpoll.platform.process.MemoryCeiling;
+import io.redpoll.platform.process.MemoryReservation;
+import io.redpoll.proto.resp.RespWriter;
+import java.util.function.LongPredicate;
+
+/// Keeps the replies of a session within the limits of its client. The reply buffer asks it before it grows.
+///
+/// A command that changes nothing is aborted if its reply is too long. Any other command must finish, so its reply is
+/// dropped instead. Used by the thread of its session.
+public final class ReplyLimit implements RespWriter.GrowthCheck {
+    private static final int NO_COMMAND = -1;
+
+    private final Session session;
+    private final RespWriter reply;
+
+    /// Checks the size of a reply if a master or a file has sent the command.
+    private final LongPredicate hasRoomWithoutClient;
+
+    /// Keeps other threads from finding the same room for a long string, until the command has copied it.
+    private final MemoryReservation reservation = new MemoryReservation(MemoryCeiling.PROCESS);
+
+    /// Offset in the reply buffer at which the reply of the current command begins, or [#NO_COMMAND].
+    private int replyStart = NO_COMMAND;
+
+    private boolean mayAbort;
+    private boolean isDropping;
+    private int refusalCount;
+
+    ReplyLimit(Session session, RespWriter reply, LongPredicate hasRoomWithoutClient) {
+        this.session = session;
+        this.reply = reply;
+        this.hasRoomWithoutClient = hasRoomWithoutClient;
+    }
+
+    /// Called before a command runs.
+    ///
+    /// @param isAbortable whether the command may be aborted in the middle of its reply, because it changes nothing
+    /// @param mark the size of the reply buffer before this command's reply
+    public void beginReply(boolean isAbortable, int mark) {
+        mayAbort = isAbortable;
+        isDropping = false;
+        replyStart = mark;
+    }
+
+    /// Called after a command has run.
+    ///
+    /// @param mark the size of the reply buffer before this command's reply
+    /// @return whether the reply was dropped, because it was too long and the command could not be aborted
+    public boolean endReply(int mark) {
+        reservation.close();
+        boolean isLost = isDropping;
+        mayAbort = false;
+        isDropping = false;
+        replyStart = NO_COMMAND;
+        if (isLost) {
+            reply.truncate(mark);
+        }
+        return isLost;
+    }
+
+    /// Makes room for the reply of a command that has not changed anything yet.
+    ///
+    /// @throws CommandException if the reply would exceed the client's limits
+    public void reserve(long bytes) {
+        if (isDropping) {
+            return; // no limit applies to a reply that is dropped
+        }
+        boolean couldAbort = mayAbort;
+        mayAbort = true;
+        try {
+            reply.reserve(bytes);
+        } finally {
+            mayAbort = couldAbort;
+        }
+    }
+
+    /// Drops the reply of the command in progress.
+    public void discardReply() {
+        isDropping = true;
+    }
+
+    /// Drops large replies from now on, for a session whose replies nobody reads.
+    public void discardReplies() {
+        isDropping = true;
+        replyStart = 0;
+    }
+
+    /// How often a client was closed because a reply of this session exceeded its limits.
+    public int refusalCount() {
+        return refusalCount;
+    }
+
+    @Override
+    public void grows(long bytes) {
+        checkReply(bytes);
+    }
+
+    @Override
+    public boolean discards(long bytes) {
+        checkReply(bytes);
+        return isDropping;
+    }
+
+    private void checkReply(long bytes) {
+        if (bytes > BufferTooLongException.BYTES_MAX && !mayAbort) {
+            dropAllOutput();
+        }
+        if (!isDropping && !takesReply(bytes)) {
+            if (mayAbort) {
+                throw CommandException.REPLY_ABOVE_LIMIT;
+            }
+            isDropping = true;
+        }
+        if (isDropping) {
+            // The command continues, and its reply is dropped. Errors and invalidations are written between commands:
+            // then all output is dropped, because the connection is being closed.
+            reply.truncate(replyStart);
+        }
+    }
+
+    /// Makes room in a full buffer, so that a write or a transaction does not fail half-way.
+    private void dropAllOutput() {
+        isDropping = true;
+        replyStart = NO_COMMAND;
+        refusalCount++;
+        var recipient = session.delegation().origin();
+        if (recipient == session) {
+            session.markClosing();
+        }
+        recipient.connection().close();
+    }
+
+    private boolean takesReply(long bytes) {
+        if (bytes > BufferTooLongException.BYTES_MAX) {
+            return true; // the writer refuses it
+        }
+        var recipient = session.delegation().origin();
+        boolean takes = recipient.connection().takesReply(bytes)
+                && (recipient.caller() == Caller.CLIENT ? tryReserve(bytes) : hasRoomWithoutClient.test(bytes));
+        refusalCount += takes ? 0 : 1;
+        if (!takes && recipient == session) {
+            session.markClosing();
+        }
+        return takes;
+    }
+
+    private boolean tryReserve(long bytes) {
+        return replyStart == NO_COMMAND || reservation.tryRenew(bytes - reply.size() - ClientBudget.EMERGENCY_BYTES);
+    }
+}
