@@ -150,7 +150,7 @@ class PackageDependenciesTest {
                         && !call.getOrigin().getName().equals("<clinit>"))
                 .map(call -> call.getOriginOwner().getSimpleName())
                 .collect(Collectors.toSet());
-        assertEquals(Set.of("Slice", "Setting", "CommandNames"), others);
+        assertEquals(Set.of("Slice", "Setting", "NameTable"), others);
     }
 
     @Test

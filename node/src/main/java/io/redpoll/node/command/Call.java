@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// A command in progress: its arguments, the data, and the reply.
 ///
 /// One object, refilled for each command, used by one thread. Its slices are valid until the call ends.
-public final class Call implements Arguments {
+public final class Call implements Arguments, CommandMemory.Owner {
     /// The limit for the heap memory that a command's arguments may use, and the approximate overhead of each
     /// argument.
     private static final int TEXTS_BYTES_MAX = 8 << 20;
@@ -249,6 +249,7 @@ public final class Call implements Arguments {
         return memory;
     }
 
+    @Override
     public Session session() {
         return session;
     }
@@ -271,6 +272,7 @@ public final class Call implements Arguments {
 
     /// Whether the command comes from the master or a file, so that a lack of memory cannot refuse it. A slot
     /// migration can be refused: it fails, and the source keeps the keys.
+    @Override
     public boolean mustRun() {
         var caller = session.delegation().origin().caller();
         return caller == Caller.MASTER || caller == Caller.REPLAY;
@@ -307,6 +309,7 @@ public final class Call implements Arguments {
     }
 
     /// The whole keyspace, for code shared with callers that are not commands.
+    @Override
     public Access data() {
         var here = access;
         if (here == null) {
@@ -452,6 +455,18 @@ public final class Call implements Arguments {
             throw CommandException.OUT_OF_MEMORY;
         }
         memory.reserve(bytes);
+    }
+
+    @Override
+    public boolean isDataBelowCeiling() {
+        return control.isBelowCeiling(0);
+    }
+
+    @Override
+    public void leaveLoopToAwaitMemory() {
+        if (command.mayMoveToWorker() && command.hasKeys() && !command.has(Flag.BLOCKING)) {
+            expect(Long.MAX_VALUE);
+        }
     }
 
     /// The dispatcher, for commands that need it.

@@ -70,7 +70,7 @@ public final class Command implements QueuedCommand {
 
     private int id = -1;
     private Group group = Group.GENERIC;
-    private @Nullable CommandNames subcommands;
+    private @Nullable NameTable<Command> subcommands;
     private List<Command> children = List.of();
     private @Nullable Command container;
     private boolean isRenamed;
@@ -340,7 +340,7 @@ public final class Command implements QueuedCommand {
 
     void hold(List<Command> children) {
         this.children = List.copyOf(children);
-        this.subcommands = new CommandNames(children);
+        this.subcommands = new NameTable<>(children, Command::lastName);
         children.forEach(child -> child.container = this);
     }
 

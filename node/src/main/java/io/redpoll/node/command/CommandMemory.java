@@ -1,7 +1,8 @@
 package io.redpoll.node.command;
 
 import io.redpoll.node.error.CommandException;
-import io.redpoll.node.session.Caller;
+import io.redpoll.node.session.Session;
+import io.redpoll.node.store.Access;
 import io.redpoll.node.store.LoadLimit;
 import io.redpoll.platform.process.ForcedReservation;
 import io.redpoll.platform.process.HeapAccount;
@@ -28,20 +29,31 @@ public final class CommandMemory {
     public static final int ARGUMENTS_MAX =
             Math.clamp(HeapBudget.COMMANDS.bytesMax() / ARGUMENT_BYTES, 1, Integer.MAX_VALUE);
 
-    /// A write's arguments are copied to the value, to its record, and to the journal.
-    private static final int COPIES_OF_A_WRITE = 3;
-
     /// A record or a command of a snapshot must fit into a buffer of 2 GiB, even with two more copies of its key.
     private static final long RECORD_BYTES_MAX = 1536L << 20;
-
-    /// A key is copied without a reservation when it expires, is evicted or loses an element.
-    private static final long KEY_BYTES_MAX =
-            Math.min(128 << 20, MemoryCeiling.LIMIT_BYTES > 0 ? MemoryCeiling.LIMIT_BYTES / 256 : Long.MAX_VALUE);
 
     private static final int RETRIES = 200;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private final Call call;
+    /// The running command for which the memory is reserved.
+    interface Owner {
+        Session session();
+
+        Access data();
+
+        /// Whether a lack of memory cannot refuse the command.
+        boolean mustRun();
+
+        /// Whether the process has room for more data before the next eviction.
+        boolean isDataBelowCeiling();
+
+        /// Leaves the event loop if the command is of a kind that can wait for memory on a worker thread.
+        ///
+        /// @throws OffloadException if it starts again there
+        void leaveLoopToAwaitMemory();
+    }
+
+    private final Owner call;
     private final HeapAccount heap = HeapBudget.COMMANDS.open();
     private final MemoryReservation step = new MemoryReservation(MemoryCeiling.PROCESS);
     private final ForcedReservation forced = new ForcedReservation(MemoryCeiling.PROCESS);
@@ -51,7 +63,7 @@ public final class CommandMemory {
     private boolean isInUse;
     private boolean hasLargeResult;
 
-    CommandMemory(Call call) {
+    CommandMemory(Owner call) {
         this.call = call;
     }
 
@@ -60,46 +72,12 @@ public final class CommandMemory {
         return LoadLimit.heapHasRoom((long) ARGUMENT_BYTES * arguments);
     }
 
-    /// Reserves what every command needs for its arguments.
-    ///
-    /// @param requestBytes the size of the request; 0 if it is not known
-    public void reserveForArguments(int requestBytes) {
-        if (call.session().caller() == Caller.INTERNAL) {
-            if (call.isFromServer() && call.command().mayAddData && requestBytes > KEY_BYTES_MAX) {
-                requireShortKeys();
-            }
-            return; // MIGRATE must delete the keys that it has sent
-        }
-        long overhead = (long) ARGUMENT_BYTES * call.count();
-        reserveHeap(overhead);
-        if (call.command().isWrite) {
-            long bytes = requestBytes > 0 ? requestBytes : call.bytesFrom(0);
-            requireShortRecord(bytes);
-            if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.mustRun()) {
-                requireShortKeys();
-            }
-            reserve(call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : (COPIES_OF_A_WRITE - 1) * bytes);
-        } else if (!call.command().has(Flag.FAST)) {
-            MemoryCeiling.poll();
-        }
-    }
-
     /// Checks that the journal or a snapshot can hold this many bytes of arguments as one record.
     ///
     /// @throws CommandException if it cannot
     public void requireShortRecord(long bytes) {
         if (bytes > RECORD_BYTES_MAX && !call.mustRun()) {
             throw CommandException.NEEDS_TOO_MUCH;
-        }
-    }
-
-    private void requireShortKeys() {
-        var positions = call.positions();
-        call.command().findKeys(call, positions);
-        for (int i = 0; i < positions.count(); i++) {
-            if (positions.access(i).addsData() && call.at(positions.at(i)).length() > KEY_BYTES_MAX) {
-                throw CommandException.NEEDS_TOO_MUCH;
-            }
         }
     }
 
@@ -167,7 +145,7 @@ public final class CommandMemory {
     /// @throws CommandException if the data takes too much of the process's memory
     public void requireRoomForData() {
         require(0);
-        if (!call.mustRun() && !call.control().isBelowCeiling(0)) {
+        if (!call.mustRun() && !call.isDataBelowCeiling()) {
             throw CommandException.OUT_OF_MEMORY;
         }
     }
@@ -220,10 +198,9 @@ public final class CommandMemory {
 
     private void acquire(BooleanSupplier attempt, boolean mayFitLater) {
         var session = call.session();
-        var command = call.command();
         for (int retries = 0; !attempt.getAsBoolean(); retries++) {
-            if (mayFitLater && command.mayMoveToWorker() && command.hasKeys() && !command.has(Flag.BLOCKING)) {
-                call.expect(Long.MAX_VALUE);
+            if (mayFitLater) {
+                call.leaveLoopToAwaitMemory();
             }
             if (!mayFitLater || !session.isOffloaded() || session.isQueueing() || retries == RETRIES) {
                 throw CommandException.NEEDS_TOO_MUCH;

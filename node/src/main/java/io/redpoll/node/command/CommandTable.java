@@ -12,17 +12,17 @@ import org.jspecify.annotations.Nullable;
 /// All commands of a process, by name and by number. Immutable; shared by all threads.
 public final class CommandTable {
     private final List<Command> all;
-    private final CommandNames originals;
+    private final NameTable<Command> originals;
     private final Map<String, Command> renamed = new HashMap<>();
     private List<Command> commands;
-    private CommandNames names;
+    private NameTable<Command> names;
     private final Map<String, Command> byFullName = new HashMap<>();
 
     private CommandTable(List<Command> all) {
         this.all = List.copyOf(all);
         this.commands =
                 all.stream().filter(command -> command.name.indexOf('|') < 0).toList();
-        this.originals = new CommandNames(commands);
+        this.originals = new NameTable<>(commands, Command::lastName);
         this.names = originals;
         all.forEach(command -> byFullName.put(command.name, command));
     }
@@ -46,9 +46,11 @@ public final class CommandTable {
                 throw new IllegalArgumentException("Target command name already exists: " + newName);
             }
         });
-        names = new CommandNames(commands.stream()
-                .filter(command -> known.get(command.name) == command)
-                .toList());
+        names = new NameTable<>(
+                commands.stream()
+                        .filter(command -> known.get(command.name) == command)
+                        .toList(),
+                Command::lastName);
         var offered = commands.stream().filter(known::containsValue).toList();
         commands.stream().filter(command -> !offered.contains(command)).forEach(this::forget);
         commands = offered;

@@ -2,6 +2,7 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.changes.ChangeNotifier;
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.ArgumentMemory;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Flag;
@@ -193,7 +194,7 @@ final class Execution implements KeyChangeListener {
             if (notifications.isOn()) {
                 expectEvents(call);
             }
-            call.memory().reserveForArguments(length);
+            ArgumentMemory.reserve(call, length);
             handler.run(call);
         } catch (OffloadException beginsAgain) {
             assert access.changes() == 0 : command + " has changed data and is to begin again";

@@ -5,12 +5,12 @@ import static io.redpoll.node.command.Flag.BLOCKING;
 import static io.redpoll.node.command.Flag.GROWS;
 
 import io.redpoll.node.command.AwaitedKeys;
+import io.redpoll.node.command.AwaitedKeys.Retry;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.command.KeyAccess;
-import io.redpoll.node.command.Retry;
 import io.redpoll.node.family.ListCommands.ManyPop;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;

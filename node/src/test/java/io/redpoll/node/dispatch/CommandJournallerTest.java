@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.command.ArgumentMemory;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandTable;
@@ -73,13 +74,13 @@ class CommandJournallerTest {
     void writeIsRefusedIfItsRecordMayNotFitIntoABuffer(int keyMebibytes, int valueMebibytes) {
         var key = new Slice().point(0, keyMebibytes << 20);
         var value = new Slice().point(0, valueMebibytes << 20);
-        var memory = call("mset", key, value, Slice.of("k"), value).memory();
+        var call = call("mset", key, value, Slice.of("k"), value);
         try {
             assertEquals(
                     CommandException.NEEDS_TOO_MUCH,
-                    assertThrows(CommandException.class, () -> memory.reserveForArguments(0)));
+                    assertThrows(CommandException.class, () -> ArgumentMemory.reserve(call, 0)));
         } finally {
-            memory.release();
+            call.memory().release();
         }
     }
 

@@ -3,50 +3,53 @@ package io.redpoll.node.command;
 import io.redpoll.platform.bytes.Memory;
 import io.redpoll.platform.bytes.Slice;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Finds a command by its name in any case, without allocation: an open-addressed table, immutable once built.
+/// Finds a value, such as a command, by its name in any case, without allocation: an open-addressed table, immutable
+/// once built.
 ///
 /// A name of up to 24 bytes is distinguished by its length and at most three loads of 8 bytes: the first eight, the
 /// second eight if there are more than 16, and the last eight, which may overlap. Case is folded eight bytes at a
 /// time: of each byte we compute whether it lies between `A` and `Z`, and set the bit that makes it lower case.
-final class CommandNames {
+final class NameTable<T> {
     /// The longest name that can be found.
     static final int LENGTH_MAX = 24;
 
     private static final int WORDS = 4;
 
-    private final Command[] commands;
+    private final @Nullable T[] values;
     private final long[] words;
     private final int mask;
 
-    CommandNames(List<Command> all) {
+    /// @param nameOf the name by which a value is found. Error messages show the value itself
+    @SuppressWarnings("unchecked") // the array never leaves this class
+    NameTable(List<T> all, Function<T, String> nameOf) {
         int size = Integer.highestOneBit(Math.max(4, all.size()) * 4);
-        commands = new Command[size];
+        values = (@Nullable T[]) new Object[size];
         words = new long[size * WORDS];
         mask = size - 1;
-        for (var command : all) {
-            add(command);
+        for (var value : all) {
+            add(Slice.of(nameOf.apply(value)), value);
         }
     }
 
-    private void add(Command command) {
-        var name = Slice.of(command.lastName());
+    private void add(Slice name, T value) {
         int length = name.length();
         if (length == 0 || length > LENGTH_MAX) {
-            throw new IllegalArgumentException(command.name + ": a name has 1 to " + LENGTH_MAX + " bytes");
+            throw new IllegalArgumentException(value + ": a name has 1 to " + LENGTH_MAX + " bytes");
         }
         long first = first(name.address(), length);
         long middle = middle(name.address(), length);
         long last = last(name.address(), length);
         int at = home(first, last, length);
-        while (commands[at] != null) {
+        while (values[at] != null) {
             if (matches(at, first, middle, last, length)) {
-                throw new IllegalArgumentException(command.name + " is declared twice");
+                throw new IllegalArgumentException(value + " is declared twice");
             }
             at = (at + 1) & mask;
         }
-        commands[at] = command;
+        values[at] = value;
         words[at * WORDS] = first;
         words[at * WORDS + 1] = middle;
         words[at * WORDS + 2] = last;
@@ -54,7 +57,7 @@ final class CommandNames {
     }
 
     @Nullable
-    Command find(Slice name) {
+    T find(Slice name) {
         int length = name.length();
         if (length == 0 || length > LENGTH_MAX) {
             return null;
@@ -63,9 +66,9 @@ final class CommandNames {
         long middle = middle(name.address(), length);
         long last = last(name.address(), length);
         int at = home(first, last, length);
-        while (commands[at] != null) {
+        while (values[at] != null) {
             if (matches(at, first, middle, last, length)) {
-                return commands[at];
+                return values[at];
             }
             at = (at + 1) & mask;
         }

@@ -1,0 +1,53 @@
+package io.redpoll.node.command;
+
+import io.redpoll.node.error.CommandException;
+import io.redpoll.node.session.Caller;
+import io.redpoll.platform.process.MemoryCeiling;
+
+/// The memory that any command needs for its arguments: to parse them, and for a write, to store and journal them.
+public final class ArgumentMemory {
+    /// A write's arguments are copied to the value, to its record, and to the journal.
+    private static final int COPIES_OF_A_WRITE = 3;
+
+    /// A key is copied without a reservation when it expires, is evicted or loses an element.
+    private static final long KEY_BYTES_MAX =
+            Math.min(128 << 20, MemoryCeiling.LIMIT_BYTES > 0 ? MemoryCeiling.LIMIT_BYTES / 256 : Long.MAX_VALUE);
+
+    private ArgumentMemory() {}
+
+    /// Reserves the memory until the call ends.
+    ///
+    /// @param requestBytes the size of the request; 0 if it is not known
+    public static void reserve(Call call, int requestBytes) {
+        if (call.session().caller() == Caller.INTERNAL) {
+            if (call.isFromServer() && call.command().mayAddData && requestBytes > KEY_BYTES_MAX) {
+                requireShortKeys(call);
+            }
+            return; // MIGRATE must delete the keys that it has sent
+        }
+        var memory = call.memory();
+        long overhead = (long) CommandMemory.ARGUMENT_BYTES * call.count();
+        memory.reserveHeap(overhead);
+        if (call.command().isWrite) {
+            long bytes = requestBytes > 0 ? requestBytes : call.bytesFrom(0);
+            memory.requireShortRecord(bytes);
+            if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.mustRun()) {
+                requireShortKeys(call);
+            }
+            memory.reserve(
+                    call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : (COPIES_OF_A_WRITE - 1) * bytes);
+        } else if (!call.command().has(Flag.FAST)) {
+            MemoryCeiling.poll();
+        }
+    }
+
+    private static void requireShortKeys(Call call) {
+        var positions = call.positions();
+        call.command().findKeys(call, positions);
+        for (int i = 0; i < positions.count(); i++) {
+            if (positions.access(i).addsData() && call.at(positions.at(i)).length() > KEY_BYTES_MAX) {
+                throw CommandException.NEEDS_TOO_MUCH;
+            }
+        }
+    }
+}
