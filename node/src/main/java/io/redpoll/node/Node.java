@@ -16,7 +16,6 @@ import io.redpoll.node.command.Family;
 import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ConfigException;
-import io.redpoll.node.config.Dialect;
 import io.redpoll.node.config.ExternalAccessConfig;
 import io.redpoll.node.config.JournalDirectives;
 import io.redpoll.node.config.KeyspaceDirectives;
@@ -301,7 +300,10 @@ public final class Node implements AutoCloseable {
         var replicaBroadcast = new ReplicaBroadcast(member);
         member.onSaid(said -> BusService.takeOfMaster(channels, said, replicaBroadcast::passOn));
         var greeting = new NodeHelloInfo(
-                Dialect.of(config), state, member::isShownAsMaster, () -> ClusterConfig.availabilityZone(config));
+                ServerConfig.dialect(config),
+                state,
+                member::isShownAsMaster,
+                () -> ClusterConfig.availabilityZone(config));
         config.follow(MonitoringConfig::of, dispatch.logs()::configure);
         dispatch.logs().configure(MonitoringConfig.of(config));
         dispatch.logs().audit(accounts.audit());

@@ -2,8 +2,8 @@ package io.redpoll.node;
 
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.Config;
-import io.redpoll.node.config.Dialect;
 import io.redpoll.node.config.ScriptConfig;
+import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.persistence.FunctionPayload;
 import io.redpoll.node.persistence.Recovery;
@@ -31,7 +31,7 @@ final class ScriptingParts implements AutoCloseable {
                 dispatch,
                 timer,
                 () -> ScriptConfig.of(config).busyReplyMs(),
-                Dialect.of(config).redisVersion());
+                ServerConfig.dialect(config).redisVersion());
         cache = new ScriptCache(dispatch.counters().evictedScripts);
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();
         evalCommands = new EvalCommands(scripts, cache, memoryBytesMax);

@@ -2,7 +2,7 @@ package io.redpoll.sentinel;
 
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigFileException;
-import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.node.config.MetricsConfig;
 import io.redpoll.node.config.ProcessConfig;
 import io.redpoll.node.metrics.RedisLogFormatter;
@@ -236,7 +236,7 @@ public final class Sentinel implements AutoCloseable {
         }
         var file = new SentinelFile();
         try {
-            var config = file.read(ConfigLines.of(List.of(arguments), "", System.getenv()));
+            var config = file.read(ConfigSources.read(List.of(arguments), "", System.getenv()));
             var systemd = ServiceManager.of(config.process().supervised());
             if (config.process().isDaemon() && !systemd.isThere() && !Daemon.isServer()) {
                 System.exit(Daemon.start(new byte[0]));

@@ -53,7 +53,7 @@ final class SentinelProcess implements AutoCloseable {
             awaitStart();
             close();
             awaitHeap();
-            config.directives().config().forgetFollowers();
+            config.directives().config().removeListeners();
             AssignedGroup.release(config.directory(), self);
             synchronized (this) {
                 isReleased = false;

@@ -1,7 +1,7 @@
 package io.redpoll.sentinel;
 
 import io.redpoll.node.config.ConfigFileException;
-import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.sentinel.config.SentinelConfig;
 import io.redpoll.sentinel.config.SentinelFile;
 import java.util.List;
@@ -12,6 +12,6 @@ final class SentinelConfigs {
 
     /// @param options as on the command line, separated by single spaces
     static SentinelConfig of(String options) throws ConfigFileException {
-        return new SentinelFile().read(ConfigLines.of(List.of(options.split(" "))));
+        return new SentinelFile().read(ConfigSources.read(List.of(options.split(" "))));
     }
 }

@@ -6,7 +6,7 @@ import io.netty.handler.ssl.SslProvider;
 import io.redpoll.cli.terminal.OperatorException;
 import io.redpoll.node.config.ConfigException;
 import io.redpoll.node.config.ConfigFileException;
-import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.tls.TlsContext;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ final class TlsOptions {
         try {
             var made = new TlsContext();
             made.configure(
-                    TlsConfig.read(ConfigLines.of(directives), Path.of("").toAbsolutePath()));
+                    TlsConfig.read(ConfigSources.read(directives), Path.of("").toAbsolutePath()));
             return made;
         } catch (ConfigException e) {
             throw new OperatorException(e.reason());

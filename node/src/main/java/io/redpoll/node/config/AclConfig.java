@@ -40,7 +40,7 @@ public record AclConfig(
     }
 
     /// Sorts the users by name, so that a start with thousands of them finds duplicates quickly.
-    private static final class Users implements ValueType<List<List<String>>> {
+    private static final class Users implements SettingType<List<List<String>>> {
         @Override
         public List<List<String>> parse(List<String> words) throws ConfigException {
             if (words.isEmpty()) {

@@ -25,8 +25,8 @@ public final class AddressValues {
     }
 
     /// The type of `replicaof`: two words, or `no one` for none.
-    static ValueType<Optional<HostAndPort>> optional() {
-        return new ValueType<>() {
+    static SettingType<Optional<HostAndPort>> optional() {
+        return new SettingType<>() {
             @Override
             public Optional<HostAndPort> parse(List<String> words) throws ConfigException {
                 if (words.size() != 2) {
@@ -60,8 +60,8 @@ public final class AddressValues {
         };
     }
 
-    static ValueType<List<HostAndPort>> list() {
-        return new ValueType<>() {
+    static SettingType<List<HostAndPort>> list() {
+        return new SettingType<>() {
             @Override
             public List<HostAndPort> parse(List<String> words) throws ConfigException {
                 var found = new ArrayList<HostAndPort>();

@@ -13,13 +13,13 @@ public record ClientMemory(long bytes, int percent) {
         return percent == 0 ? bytes : maxmemoryBytes / 100 * percent;
     }
 
-    static ValueType<ClientMemory> type() {
-        return ValueType.of(ClientMemory::read, ClientMemory::toString);
+    static SettingType<ClientMemory> type() {
+        return SettingType.of(ClientMemory::read, ClientMemory::toString);
     }
 
     private static ClientMemory read(String word) throws ConfigException {
         if (!word.endsWith("%")) {
-            return new ClientMemory(ValueType.Memory.parse(word), 0);
+            return new ClientMemory(SettingType.Memory.parse(word), 0);
         }
         try {
             int percent = Integer.parseInt(word.substring(0, word.length() - 1));

@@ -57,7 +57,7 @@ public record ClusterConfig(
             ALL.number("cluster-node-timeout", NODE_TIMEOUT_MS_DEFAULT, 0, Integer.MAX_VALUE);
     static final Setting<String> CLUSTER_ANNOUNCE_IP = ALL.text("cluster-announce-ip", "");
     static final Setting<String> CLUSTER_ANNOUNCE_HOSTNAME =
-            ALL.add("cluster-announce-hostname", ValueType.of(ClusterConfig::hostname, name -> name), "");
+            ALL.add("cluster-announce-hostname", SettingType.of(ClusterConfig::hostname, name -> name), "");
     static final Setting<Integer> CLUSTER_ANNOUNCE_PORT = ALL.number("cluster-announce-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_ANNOUNCE_TLS_PORT = ALL.number("cluster-announce-tls-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_ANNOUNCE_BUS_PORT = ALL.number("cluster-announce-bus-port", 0, 0, 65_535);

@@ -54,7 +54,7 @@ public final class Config {
     private final @Nullable Path file;
     private final List<String> withoutEffect = new ArrayList<>();
     private final Set<Setting<?>> setOutsideFile = new HashSet<>();
-    private final List<Follower<?>> followers = new ArrayList<>();
+    private final List<Listener<?>> listeners = new ArrayList<>();
     private volatile Map<Setting<?>, Object> values;
     private ConfigRewrite.@Nullable NextStart nextStart;
     private final List<Runnable> beforeRewrite = new ArrayList<>();
@@ -193,14 +193,14 @@ public final class Config {
     /// @param apply called by the thread that changes the values, under this object's lock
     /// @return the current record; `apply` is not called for it
     public synchronized <R> R follow(Function<Config, R> area, Applier<R> apply) {
-        var follower = new Follower<>(area, apply, area.apply(this));
-        followers.add(follower);
-        return follower.last;
+        var listener = new Listener<>(area, apply, area.apply(this));
+        listeners.add(listener);
+        return listener.last;
     }
 
     /// Removes all listeners and tasks, so that the parts of a server that has been closed can be collected.
-    public synchronized void forgetFollowers() {
-        followers.clear();
+    public synchronized void removeListeners() {
+        listeners.clear();
         beforeRewrite.clear();
         rewriteChecks.clear();
         afterRewrite.clear();
@@ -211,7 +211,7 @@ public final class Config {
         var next = new HashMap<>(values);
         next.put(setting, Objects.requireNonNull(value));
         values = Map.copyOf(next);
-        followers.forEach(follower -> follower.note(this));
+        listeners.forEach(listener -> listener.note(this));
     }
 
     /// Adds the directives whose name matches, with their values as CONFIG GET shows them.
@@ -272,18 +272,18 @@ public final class Config {
             throw failed(assignments.iterator().next().name, "the values of all directives together are too long");
         }
         values = Map.copyOf(after);
-        int told = 0;
+        int notified = 0;
         try {
-            for (; told < followers.size(); told++) {
-                followers.get(told).update(this);
+            for (; notified < listeners.size(); notified++) {
+                listeners.get(notified).update(this);
             }
         } catch (ConfigException e) {
             values = before;
-            undo(told);
+            undo(notified);
             throw failed(blamed(e, assignments), e.reason());
         } catch (RuntimeException | StackOverflowError bug) {
             values = before;
-            undo(told);
+            undo(notified);
             throw bug;
         }
     }
@@ -338,7 +338,7 @@ public final class Config {
     private void undo(int last) {
         for (int i = last; i >= 0; i--) {
             try {
-                followers.get(i).undo(this);
+                listeners.get(i).undo(this);
             } catch (ConfigException e) {
                 throw new IllegalStateException("the former settings are refused: " + e.reason(), e);
             }
@@ -391,12 +391,12 @@ public final class Config {
         return settings;
     }
 
-    private static final class Follower<R> {
+    private static final class Listener<R> {
         private final Function<Config, R> area;
         private final Applier<R> apply;
         private R last;
 
-        Follower(Function<Config, R> area, Applier<R> apply, R last) {
+        Listener(Function<Config, R> area, Applier<R> apply, R last) {
             this.area = area;
             this.apply = apply;
             this.last = last;

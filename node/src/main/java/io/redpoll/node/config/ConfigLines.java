@@ -10,11 +10,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The directives of a configuration file, the environment and a command line, in this order, split into words but not
-/// yet interpreted.
+/// yet interpreted. [ConfigSources] reads them.
 ///
 /// Later lines override earlier ones, so the command line comes last. `include` is resolved here. It takes a file name,
 /// or a pattern whose files are read in the order of their names.
@@ -71,20 +70,6 @@ public record ConfigLines(@Nullable Path file, List<Line> lines) {
         return !commandLine.isEmpty()
                 && (commandLine.getFirst().equals(INPUT)
                         || commandLine.getLast().equals(INPUT));
-    }
-
-    /// Reads `[file] [--name value …]`.
-    public static ConfigLines of(List<String> commandLine) throws ConfigFileException {
-        return of(commandLine, "", Map.of());
-    }
-
-    /// Reads `[file] [-] [--name value …]`; the hyphen may also stand last.
-    ///
-    /// @param input the text that a hyphen stands for
-    /// @param environment variables, of which some set directives: see [ConfigEnvironment]
-    public static ConfigLines of(List<String> commandLine, String input, Map<String, String> environment)
-            throws ConfigFileException {
-        return ConfigSources.of(commandLine, input, environment).lines();
     }
 
     private static void read(Path file, List<Line> into, List<Path> includedBy) throws ConfigFileException {

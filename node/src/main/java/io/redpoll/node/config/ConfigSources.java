@@ -13,11 +13,25 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param file the main file, null if there is none
 /// @param overrides the directives of the standard input, the environment and the command line, in this order
-record ConfigSources(@Nullable Path file, List<Line> overrides, Map<String, String> environment) {
+public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<String, String> environment) {
     private static final String COMMAND_LINE = "the command line";
     private static final Set<String> WITHOUT_VALUE = Set.of("save", "sentinel");
 
-    /// See [ConfigLines#of(List, String, Map)].
+    /// Reads `[file] [--name value …]`.
+    public static ConfigLines read(List<String> commandLine) throws ConfigFileException {
+        return read(commandLine, "", Map.of());
+    }
+
+    /// Reads `[file] [-] [--name value …]`; the hyphen may also stand last.
+    ///
+    /// @param input the text that a hyphen stands for
+    /// @param environment variables, of which some set directives: see [ConfigEnvironment]
+    public static ConfigLines read(List<String> commandLine, String input, Map<String, String> environment)
+            throws ConfigFileException {
+        return of(commandLine, input, environment).lines();
+    }
+
+    /// See [#read(List, String, Map)].
     static ConfigSources of(List<String> commandLine, String input, Map<String, String> environment)
             throws ConfigFileException {
         var words = new ArrayList<>(commandLine);

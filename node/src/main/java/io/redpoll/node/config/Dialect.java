@@ -18,11 +18,6 @@ public enum Dialect {
         this.redisVersion = redisVersion;
     }
 
-    /// As configured; it does not change while the node runs.
-    public static Dialect of(Config config) {
-        return config.get(ServerConfig.DIALECT);
-    }
-
     /// The name of the server in HELLO.
     public String server() {
         return server;

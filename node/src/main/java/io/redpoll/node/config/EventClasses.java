@@ -18,8 +18,8 @@ public record EventClasses(int bits) {
         return has(type) && (has(EventClass.KEYSPACE) || has(EventClass.KEYEVENT));
     }
 
-    static ValueType<EventClasses> type() {
-        return ValueType.of(EventClasses::read, EventClasses::toString);
+    static SettingType<EventClasses> type() {
+        return SettingType.of(EventClasses::read, EventClasses::toString);
     }
 
     private static EventClasses read(String word) throws ConfigException {

@@ -11,7 +11,7 @@ public final class JournalDirectives {
     static final Settings ALL = new Settings();
     static final Setting<Path> DIR = ALL.add(
                     "dir",
-                    ValueType.of(JournalDirectives::directory, Path::toString),
+                    SettingType.of(JournalDirectives::directory, Path::toString),
                     Path.of("").toAbsolutePath())
             .guarded();
     static final Setting<Boolean> APPENDONLY = ALL.yesNo("appendonly", false);
@@ -66,8 +66,8 @@ public final class JournalDirectives {
         throw new ConfigException("Can't use '" + word + "' as dir: No such directory");
     }
 
-    static ValueType<String> fileName(String directive) {
-        return ValueType.of(
+    static SettingType<String> fileName(String directive) {
+        return SettingType.of(
                 word -> {
                     if (word.isEmpty() || word.indexOf('/') >= 0 || word.indexOf('\n') >= 0 || word.indexOf('"') >= 0) {
                         throw new ConfigException(directive + " can't be a path, just a filename");

@@ -62,7 +62,7 @@ public record MonitoringConfig(
                 config.get(LATENCY_TRACKING_INFO_PERCENTILES));
     }
 
-    private static final class Percentiles implements ValueType<List<Double>> {
+    private static final class Percentiles implements SettingType<List<Double>> {
         /// INFO computes and prints each percentile for each command.
         private static final int COUNT_MAX = 100;
 

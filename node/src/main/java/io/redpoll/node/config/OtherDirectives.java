@@ -183,7 +183,7 @@ final class OtherDirectives {
         return ALL.choice(name, initial, choices).withoutEffect();
     }
 
-    private static ValueType<List<String>> threeNumbers() {
+    private static SettingType<List<String>> threeNumbers() {
         return new WordList() {
             @Override
             public List<String> parse(List<String> words) throws ConfigException {
@@ -211,7 +211,7 @@ final class OtherDirectives {
     }
 
     /// A list of words that are validated and then stored unchanged.
-    private abstract static class WordList implements ValueType<List<String>> {
+    private abstract static class WordList implements SettingType<List<String>> {
         @Override
         public String print(List<String> value) {
             return String.join(" ", value);

@@ -27,8 +27,8 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
         }
     }
 
-    static ValueType<OutputLimits> type() {
-        return new ValueType<>() {
+    static SettingType<OutputLimits> type() {
+        return new SettingType<>() {
             @Override
             public OutputLimits parse(List<String> words) throws ConfigException {
                 return DEFAULT.with(words);
@@ -88,7 +88,8 @@ public record OutputLimits(Limit normal, Limit replica, Limit pubsub) {
         try {
             int seconds = Integer.parseInt(words.get(2));
             if (seconds >= 0) {
-                return new Limit(ValueType.Memory.parse(words.get(0)), ValueType.Memory.parse(words.get(1)), seconds);
+                return new Limit(
+                        SettingType.Memory.parse(words.get(0)), SettingType.Memory.parse(words.get(1)), seconds);
             }
         } catch (NumberFormatException | ConfigException e) {
             // The exception is thrown below.

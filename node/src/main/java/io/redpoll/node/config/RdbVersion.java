@@ -47,12 +47,12 @@ public enum RdbVersion {
         this.fieldTimes = fieldTimes;
     }
 
-    static ValueType<RdbVersion> type() {
-        return ValueType.of(
+    static SettingType<RdbVersion> type() {
+        return SettingType.of(
                 word -> Arrays.stream(values())
                         .filter(version -> version.value.equalsIgnoreCase(word))
                         .findFirst()
-                        .orElseThrow(() -> ValueType.notOneOf(names())),
+                        .orElseThrow(() -> SettingType.notOneOf(names())),
                 version -> version.value);
     }
 

@@ -22,7 +22,7 @@ public record RenamedCommands(Map<String, String> newNames) {
         return config.get(RENAME_COMMAND);
     }
 
-    private static final class Type implements ValueType<RenamedCommands> {
+    private static final class Type implements SettingType<RenamedCommands> {
         @Override
         public RenamedCommands parse(List<String> words) throws ConfigException {
             if (words.size() != 2) {

@@ -96,7 +96,6 @@ public record ServerConfig(
 
     /// The settings as they are now.
     public static ServerConfig of(Config config) {
-
         return new ServerConfig(
                 config.get(PORT),
                 config.get(TlsConfig.TLS_PORT),
@@ -118,14 +117,19 @@ public record ServerConfig(
                 config.get(UNIXSOCKETGROUP));
     }
 
+    /// The configured dialect, which does not change while the node runs.
+    public static Dialect dialect(Config config) {
+        return config.get(DIALECT);
+    }
+
     static int mainPort(Config config) {
         int port = config.get(PORT);
         int tlsPort = config.get(TlsConfig.TLS_PORT);
         return port == 0 || (tlsPort != 0 && TlsConfig.isBetweenServers(config)) ? tlsPort : port;
     }
 
-    private static ValueType<Integer> permissions() {
-        return ValueType.of(
+    private static SettingType<Integer> permissions() {
+        return SettingType.of(
                 word -> {
                     try {
                         int mode = Integer.parseInt(word, 8);

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// that it belongs to. [Config#get(Setting)] returns its present value.
 public final class Setting<T> {
     private final String name;
-    private final ValueType<T> type;
+    private final SettingType<T> type;
     private final T initial;
     private final Map<String, Slice> names = new TreeMap<>();
     private boolean isFixed;
@@ -26,7 +26,7 @@ public final class Setting<T> {
     private boolean isRewritten = true;
     private @Nullable String unsupported;
 
-    Setting(String name, ValueType<T> type, T initial) {
+    Setting(String name, SettingType<T> type, T initial) {
         this.name = name;
         this.type = type;
         this.initial = initial;

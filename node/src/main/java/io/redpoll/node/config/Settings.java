@@ -38,42 +38,42 @@ public final class Settings {
 
     /// `yes` or `no`.
     public Setting<Boolean> yesNo(String name, boolean initial) {
-        return add(name, ValueType.yesNo(), initial);
+        return add(name, SettingType.yesNo(), initial);
     }
 
     /// A whole number.
     public Setting<Integer> number(String name, int initial, int min, int max) {
-        return add(name, ValueType.smallNumber(min, max), initial);
+        return add(name, SettingType.smallNumber(min, max), initial);
     }
 
     /// A whole number of 64 bits.
     public Setting<Long> longNumber(String name, long initial, long min, long max) {
-        return add(name, ValueType.number(min, max), initial);
+        return add(name, SettingType.number(min, max), initial);
     }
 
     /// A number of bytes, with or without a unit.
     public Setting<Long> memory(String name, long initial, long min, long max) {
-        return add(name, ValueType.memory(min, max), initial);
+        return add(name, SettingType.memory(min, max), initial);
     }
 
     /// Any text.
     public Setting<String> text(String name, String initial) {
-        return add(name, ValueType.text(), initial);
+        return add(name, SettingType.text(), initial);
     }
 
     /// Several words.
     public Setting<List<String>> words(String name, String... initial) {
-        return add(name, ValueType.words(), List.of(initial));
+        return add(name, SettingType.words(), List.of(initial));
     }
 
     /// One of an enum's constants.
     public <E extends Enum<E>> Setting<E> choice(String name, Class<E> type, E initial) {
-        return add(name, ValueType.choice(type), initial);
+        return add(name, SettingType.choice(type), initial);
     }
 
     /// One of several words.
     public Setting<String> choice(String name, String initial, String... choices) {
-        return add(name, ValueType.choice(choices), initial);
+        return add(name, SettingType.choice(choices), initial);
     }
 
     /// A host and a port, or none.
@@ -86,7 +86,7 @@ public final class Settings {
         return add(name, AddressValues.list(), List.of());
     }
 
-    <T> Setting<T> add(String name, ValueType<T> type, T initial) {
+    <T> Setting<T> add(String name, SettingType<T> type, T initial) {
         var setting = new Setting<>(name, type, initial);
         declared.add(setting);
         return setting;

@@ -14,8 +14,8 @@ public record ShutdownFlags(boolean save, boolean noSave, boolean now, boolean f
 
     private static final List<String> WORDS = List.of("default", "save", "nosave", "now", "force");
 
-    static ValueType<ShutdownFlags> type() {
-        return new ValueType<>() {
+    static SettingType<ShutdownFlags> type() {
+        return new SettingType<>() {
             @Override
             public ShutdownFlags parse(List<String> words) throws ConfigException {
                 return read(words);
@@ -36,7 +36,7 @@ public record ShutdownFlags(boolean save, boolean noSave, boolean now, boolean f
     private static ShutdownFlags read(List<String> words) throws ConfigException {
         var found = words.stream().map(word -> Ascii.toLowerCase(word)).toList();
         if (!WORDS.containsAll(found)) {
-            throw ValueType.notOneOf(WORDS);
+            throw SettingType.notOneOf(WORDS);
         }
         if (found.contains("save") && found.contains("nosave")) {
             throw new ConfigException("argument(s) must not be both save and nosave");

@@ -60,7 +60,7 @@ public record SnapshotConfig(
     }
 
     /// Pairs of seconds and changes. Several lines add up; an empty one clears the list.
-    private static final class Points implements ValueType<List<Point>> {
+    private static final class Points implements SettingType<List<Point>> {
         /// The limit for CONFIG SET. Each point is a line that CONFIG REWRITE parses on the heap.
         private static final int POINTS_MAX = 100;
 

@@ -180,8 +180,8 @@ public record TlsConfig(
         return ALL.add(name, path(), "").guardedUnless(PEM_PATH, refusal);
     }
 
-    private static ValueType<String> path() {
-        return ValueType.of(
+    private static SettingType<String> path() {
+        return SettingType.of(
                 word -> {
                     try {
                         var _ = Path.of(word);
@@ -193,8 +193,8 @@ public record TlsConfig(
                 word -> word);
     }
 
-    private static ValueType<String> versions() {
-        return ValueType.of(
+    private static SettingType<String> versions() {
+        return SettingType.of(
                 words -> {
                     for (var word : words.trim().split(" +", -1)) {
                         if (!word.isEmpty() && VERSIONS.stream().noneMatch(word::equalsIgnoreCase)) {

@@ -130,7 +130,7 @@ class ConfigEnvironmentTest {
         var aof = Map.of("REDIS_AOF_ENABLED", "yes", "REDPOLL_CONF_APPENDONLY", "yes");
         assertEquals("yes", read(aof).text("appendonly"));
         var sentinel = Map.of("REDIS_MASTER_HOST", "redis", "REDPOLL_CONF_SENTINEL_MONITOR", "mymaster redis 6379 2");
-        assertEquals(1, ConfigLines.of(List.of(), "", sentinel).lines().size());
+        assertEquals(1, ConfigSources.read(List.of(), "", sentinel).lines().size());
     }
 
     @Test

@@ -20,7 +20,7 @@ class ConfigLinesTest {
     @Test
     void theCommandLineStandsBehindTheFile() throws Exception {
         var file = write("redis.conf", "# comment\n\nport 7000\r\n  Save 900 1\n");
-        var lines = ConfigLines.of(List.of(file, "--port", "7001", "--save", "60", "2"));
+        var lines = ConfigSources.read(List.of(file, "--port", "7001", "--save", "60", "2"));
         assertEquals(
                 List.of(
                         List.of("port", "7000"),
@@ -34,7 +34,7 @@ class ConfigLinesTest {
 
     @Test
     void aValueMayBeginWithHyphensAndSaveMayLackOne() throws Exception {
-        var lines = ConfigLines.of(List.of("--requirepass", "--secret", "--save", "--port 7001", "--save"));
+        var lines = ConfigSources.read(List.of("--requirepass", "--secret", "--save", "--port 7001", "--save"));
         assertEquals(
                 List.of(
                         List.of("requirepass", "--secret"),
@@ -52,7 +52,7 @@ class ConfigLinesTest {
         var file = write("redis.conf", "port 1\ninclude " + directory + "/*.inc\nport 2\n");
         assertEquals(
                 List.of("port 1", "timeout 1", "timeout 2", "port 2"),
-                ConfigLines.of(List.of(file)).lines().stream()
+                ConfigSources.read(List.of(file)).lines().stream()
                         .map(ConfigLines.Line::text)
                         .toList());
     }
@@ -62,7 +62,7 @@ class ConfigLinesTest {
         var file = write("a.inc", "timeout 1");
         assertEquals(
                 List.of(List.of("port", "1"), List.of("timeout", "1"), List.of("port", "2")),
-                ConfigLines.of(List.of("--port", "1", "--include", file, "--port", "2")).lines().stream()
+                ConfigSources.read(List.of("--port", "1", "--include", file, "--port", "2")).lines().stream()
                         .map(ConfigLines.Line::words)
                         .toList());
     }
@@ -72,7 +72,7 @@ class ConfigLinesTest {
         var file = write("redis.conf", "include " + directory + "/*.none\ninclude /not/there/*.conf\nport 2\n");
         assertEquals(
                 List.of("port 2"),
-                ConfigLines.of(List.of(file)).lines().stream()
+                ConfigSources.read(List.of(file)).lines().stream()
                         .map(ConfigLines.Line::text)
                         .toList());
     }
@@ -82,7 +82,7 @@ class ConfigLinesTest {
         var file = write("redis.conf", "port 1");
         for (var words : List.of(List.of("-", "--port", "3"), List.of(file, "--port", "3", "-"))) {
             assertTrue(ConfigLines.readsInput(words));
-            var lines = ConfigLines.of(words, "port 2\n", Map.of()).lines();
+            var lines = ConfigSources.read(words, "port 2\n", Map.of()).lines();
             assertEquals("port 2", lines.get(lines.size() - 2).text());
             assertEquals(List.of("port", "3"), lines.getLast().words());
         }
@@ -91,12 +91,12 @@ class ConfigLinesTest {
     @Test
     void aFileThatIncludesItselfIsRefused() throws Exception {
         var file = write("redis.conf", "include " + directory + "/redis.conf\n");
-        assertThrows(ConfigFileException.class, () -> ConfigLines.of(List.of(file)));
+        assertThrows(ConfigFileException.class, () -> ConfigSources.read(List.of(file)));
     }
 
     @Test
     void aMissingFileIsNamed() {
-        var error = assertThrows(ConfigFileException.class, () -> ConfigLines.of(List.of("/not/there.conf")));
+        var error = assertThrows(ConfigFileException.class, () -> ConfigSources.read(List.of("/not/there.conf")));
         assertEquals(
                 "Fatal error, can't open config file '/not/there.conf': No such file or directory", error.report());
     }
@@ -104,7 +104,7 @@ class ConfigLinesTest {
     @Test
     void anOpenQuoteIsReportedWithItsLine() throws Exception {
         var file = write("redis.conf", "port 1\n\nrequirepass \"open\n");
-        var error = assertThrows(ConfigFileException.class, () -> ConfigLines.of(List.of(file)));
+        var error = assertThrows(ConfigFileException.class, () -> ConfigSources.read(List.of(file)));
         assertEquals("""
 
                 *** FATAL CONFIG FILE ERROR (Redpoll) ***
@@ -116,7 +116,7 @@ class ConfigLinesTest {
 
     @Test
     void aWordWithoutDirectiveIsReported() {
-        var error = assertThrows(ConfigFileException.class, () -> ConfigLines.of(List.of("-x")));
+        var error = assertThrows(ConfigFileException.class, () -> ConfigSources.read(List.of("-x")));
         assertTrue(error.report().contains("Reading the command line\n>>> '-x'\n"), error.report());
     }
 

@@ -23,7 +23,7 @@ class TlsConfigTest {
     }
 
     private static String setKeyFile(String path, String... arguments) throws Exception {
-        var config = Config.of(ConfigLines.of(List.of(arguments)), TlsConfig.ALL);
+        var config = Config.of(ConfigSources.read(List.of(arguments)), TlsConfig.ALL);
         config.set(List.of(new Config.Assignment("tls-key-file", path)));
         return config.text("tls-key-file");
     }

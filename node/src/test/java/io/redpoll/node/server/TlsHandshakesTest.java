@@ -18,7 +18,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.netty.util.ReferenceCounted;
-import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.session.Sessions;
 import io.redpoll.node.tls.TlsContext;
@@ -69,7 +69,7 @@ class TlsHandshakesTest {
                 "--tls-key-file",
                 own.key().toString()));
         directives.addAll(List.of(more));
-        context.configure(TlsConfig.read(ConfigLines.of(directives), directory));
+        context.configure(TlsConfig.read(ConfigSources.read(directives), directory));
     }
 
     @AfterEach

@@ -3,7 +3,7 @@ package io.redpoll.node.tls;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.netty.handler.ssl.JdkSslContext;
-import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.testing.TestAuthority;
 import java.net.InetAddress;
@@ -30,7 +30,7 @@ class JdkSessionsTest {
                 "--tls-cert-file", own.certificate().toString(),
                 "--tls-key-file", own.key().toString(),
                 "--tls-ca-cert-file", authority.certificate().toString());
-        var config = TlsConfig.read(ConfigLines.of(directives), directory);
+        var config = TlsConfig.read(ConfigSources.read(directives), directory);
         var certificates = TlsFiles.read(config);
         server = ((JdkSslContext) TlsFiles.serving(config, certificates)).context();
         client = TlsFiles.connecting(config, certificates).context();

@@ -11,7 +11,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.resolver.AddressResolver;
 import io.netty.resolver.AddressResolverGroup;
 import io.netty.util.concurrent.EventExecutor;
-import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.node.tls.TlsContext;
 import io.redpoll.sentinel.state.Directives;
@@ -103,7 +103,7 @@ class RespProbeTest {
         try (var loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
                 var tls = new TlsContext();
                 var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-            tls.configure(TlsConfig.read(ConfigLines.of(directives), directory));
+            tls.configure(TlsConfig.read(ConfigSources.read(directives), directory));
             Thread.ofVirtual().start(() -> requestNewKeysAndReply(server, authority.client(own)));
             new RespProbe(
                             new Bootstrap().group(loops).channel(NioSocketChannel.class),

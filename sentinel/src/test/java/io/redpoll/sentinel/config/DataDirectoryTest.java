@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.testing.Need;
 import io.redpoll.testing.Needs;
 import io.redpoll.testing.SmallDisk;
@@ -58,6 +58,6 @@ class DataDirectoryTest {
 
     private DataDirectory claim(String name, int port) throws Exception {
         var file = Files.writeString(directory.resolve(name), "port " + port + "\ndir " + directory + "\n");
-        return DataDirectory.claim(new SentinelFile().read(ConfigLines.of(List.of(file.toString()))));
+        return DataDirectory.claim(new SentinelFile().read(ConfigSources.read(List.of(file.toString()))));
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.redpoll.node.config.ConfigFileException;
 import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
 import io.redpoll.sentinel.raft.ControlGroup;
@@ -25,7 +26,7 @@ class SentinelFileTest {
 
     @Test
     void defaults() throws Exception {
-        var config = new SentinelFile().read(ConfigLines.of(List.of()));
+        var config = new SentinelFile().read(ConfigSources.read(List.of()));
         assertEquals(26_379, config.port());
         assertEquals(Path.of("").toAbsolutePath(), config.directory());
         assertEquals(List.of(), config.peers());
@@ -181,7 +182,7 @@ class SentinelFileTest {
                 "REDPOLL_CONF_SENTINEL_MONITOR", "one 10.0.0.1 6379 2\ntwo 10.0.0.2 6379 2\n",
                 "REDPOLL_CONF_SENTINEL_AUTH_PASS", "one it's \"a\" secret\n",
                 "REDIS_PASSWORD", "own");
-        var config = new SentinelFile().read(ConfigLines.of(List.of(), "", environment));
+        var config = new SentinelFile().read(ConfigSources.read(List.of(), "", environment));
         assertEquals(List.of("127.0.0.1", "10.0.0.1"), config.bind());
         assertEquals(
                 List.of("one", "two"),
@@ -206,6 +207,6 @@ class SentinelFileTest {
         var arguments = new ArrayList<String>();
         arguments.add(file.toString());
         arguments.addAll(List.of(options));
-        return ConfigLines.of(arguments);
+        return ConfigSources.read(arguments);
     }
 }

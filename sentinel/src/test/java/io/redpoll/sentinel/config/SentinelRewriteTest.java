@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.redpoll.node.config.ConfigLines;
+import io.redpoll.node.config.ConfigSources;
 import io.redpoll.proto.rpc.Configure;
 import io.redpoll.proto.rpc.ControlEntry;
 import io.redpoll.proto.rpc.ControlSnapshot;
@@ -57,7 +57,7 @@ class SentinelRewriteTest {
     void onlyRemovalsOfLinesInTheFileAreRemembered() throws Exception {
         var path = Files.writeString(
                 directory.resolve("sentinel.conf"), "port 1\nuser old on\nsentinel monitor m h 1 1\n");
-        var file = new SentinelRewrite(ConfigLines.of(List.of(path.toString())));
+        var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
         file.set(List.of("user", "new"), List.of("on"));
         file.write();
         file.set(List.of("user", "new"), List.of());
@@ -84,7 +84,7 @@ class SentinelRewriteTest {
                     .toList();
         }
         var path = Files.createFile(directory.resolve("sentinel.conf"));
-        var file = new SentinelRewrite(ConfigLines.of(List.of(path.toString())));
+        var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
 
         names.forEach(name -> file.set(List.of("user", name), List.of("on")));
         file.write();
@@ -100,8 +100,8 @@ class SentinelRewriteTest {
         addMaster(state, "m", 1).getShardBuilder().addReplicas("unknown");
         state.getSettingsBuilder(2).getCurrentBuilder().setDownAfterMs(-1).setCrashDetectionValue(9);
 
-        var config =
-                new SentinelFile().read(ConfigLines.of(List.of(written(state).toString())));
+        var config = new SentinelFile()
+                .read(ConfigSources.read(List.of(written(state).toString())));
         assertEquals(
                 List.of("m"),
                 config.masters().stream().map(MasterDirectives::name).toList());
@@ -124,7 +124,7 @@ class SentinelRewriteTest {
         var before = Files.readString(path);
         assertTrue(before.contains("sentinel monitor before "));
 
-        var restarted = new SentinelRewrite(ConfigLines.of(List.of(path.toString())));
+        var restarted = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
         restarted.describe(new ControlState(stateWithOverHalfOfTheLimit("after").build()), "self");
         restarted.write();
 
@@ -154,7 +154,7 @@ class SentinelRewriteTest {
 
     private Path written(ControlSnapshot.Builder state) throws Exception {
         var path = Files.createFile(directory.resolve("sentinel.conf"));
-        var file = new SentinelRewrite(ConfigLines.of(List.of(path.toString())));
+        var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
         file.describe(new ControlState(state.build()), "self");
         file.write();
         return path;
@@ -163,7 +163,7 @@ class SentinelRewriteTest {
     /// The lines of a file after a state with the masters `one` and `two` was written into it.
     private List<String> rewritten(String text, Map<String, String> environment) throws Exception {
         var path = Files.writeString(directory.resolve("sentinel.conf"), text);
-        var file = new SentinelRewrite(ConfigLines.of(List.of(path.toString()), "", environment));
+        var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString()), "", environment));
         var state = ControlState.empty();
         for (var name : List.of("one", "two")) {
             var monitor = Monitor.newBuilder().setName(name).setHost("10.0.0.2").setPort(6379);

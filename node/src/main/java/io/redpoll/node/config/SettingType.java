@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /// How the value of a directive is parsed and written; with Redis's error messages.
-interface ValueType<T> {
+interface SettingType<T> {
     /// Reads a value.
     ///
     /// @param words exactly one, unless [#takesWords()]
@@ -41,8 +41,8 @@ interface ValueType<T> {
     }
 
     /// Creates a type for single-word values from a parser and a printer.
-    static <T> ValueType<T> of(Parser<T> parser, Printer<T> printer) {
-        return new ValueType<>() {
+    static <T> SettingType<T> of(Parser<T> parser, Printer<T> printer) {
+        return new SettingType<>() {
             @Override
             public T parse(List<String> words) throws ConfigException {
                 return parser.parse(words.getFirst());
@@ -67,7 +67,7 @@ interface ValueType<T> {
         String print(T value);
     }
 
-    static ValueType<Boolean> yesNo() {
+    static SettingType<Boolean> yesNo() {
         return of(
                 word -> switch (Ascii.toLowerCase(word)) {
                     case "yes" -> true;
@@ -77,17 +77,17 @@ interface ValueType<T> {
                 value -> value ? "yes" : "no");
     }
 
-    static ValueType<Long> number(long min, long max) {
+    static SettingType<Long> number(long min, long max) {
         return of(word -> inRange(wholeNumber(word), min, max), value -> Long.toString(value));
     }
 
-    static ValueType<Integer> smallNumber(int min, int max) {
+    static SettingType<Integer> smallNumber(int min, int max) {
         return of(word -> (int) inRange(wholeNumber(word), min, max), value -> Integer.toString(value));
     }
 
     /// A number of bytes, with a unit or without: `k` is 1000 and `kb` 1024.
-    static ValueType<Long> memory(long min, long max) {
-        return new ValueType<>() {
+    static SettingType<Long> memory(long min, long max) {
+        return new SettingType<>() {
             @Override
             public Long parse(List<String> words) throws ConfigException {
                 return inRange(Memory.parse(words.getFirst()), min, max);
@@ -105,13 +105,13 @@ interface ValueType<T> {
         };
     }
 
-    static ValueType<String> text() {
+    static SettingType<String> text() {
         return of(word -> word, value -> value);
     }
 
     /// Several words, as a list.
-    static ValueType<List<String>> words() {
-        return new ValueType<>() {
+    static SettingType<List<String>> words() {
+        return new SettingType<>() {
             @Override
             public List<String> parse(List<String> words) {
                 return words.stream().filter(word -> !word.isEmpty()).toList();
@@ -130,7 +130,7 @@ interface ValueType<T> {
     }
 
     /// The constants of an enum, spelled in lower case with hyphens.
-    static <E extends Enum<E>> ValueType<E> choice(Class<E> type) {
+    static <E extends Enum<E>> SettingType<E> choice(Class<E> type) {
         var constants = Objects.requireNonNull(type.getEnumConstants());
         return of(
                 word -> {
@@ -140,13 +140,13 @@ interface ValueType<T> {
                         }
                     }
                     throw notOneOf(
-                            Arrays.stream(constants).map(ValueType::spelled).toList());
+                            Arrays.stream(constants).map(SettingType::spelled).toList());
                 },
-                ValueType::spelled);
+                SettingType::spelled);
     }
 
     /// One of several words.
-    static ValueType<String> choice(String... choices) {
+    static SettingType<String> choice(String... choices) {
         return of(
                 word -> {
                     for (var choice : choices) {
