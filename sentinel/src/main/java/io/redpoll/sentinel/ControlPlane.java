@@ -23,6 +23,7 @@ import io.redpoll.sentinel.failover.FailoverCounts;
 import io.redpoll.sentinel.failover.ShardSupervisors;
 import io.redpoll.sentinel.health.Health;
 import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.raft.RaftTiming;
 import io.redpoll.sentinel.rebalance.AutoRebalance;
 import io.redpoll.sentinel.state.StateLimits;
 import java.io.IOException;
@@ -95,7 +96,7 @@ public final class ControlPlane implements AutoCloseable {
             Logins logins,
             TlsContext tls,
             InitialGroup initial,
-            ControlGroup.Timing timing,
+            RaftTiming timing,
             Events events,
             Greeting onJoined) {
         this.id = id;

@@ -6,7 +6,7 @@ import io.redpoll.proto.peer.PeerLogin;
 import io.redpoll.sentinel.channel.Logins;
 import io.redpoll.sentinel.event.EventLogger;
 import io.redpoll.sentinel.event.Events;
-import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.raft.RaftTiming;
 import io.redpoll.sentinel.state.Shard;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
                         () -> List.copyOf(site.others().get()),
                         List.of(),
                         InitialGroup.AddressSearch.NONE),
-                ControlGroup.Timing.DEFAULT,
+                RaftTiming.DEFAULT,
                 new Events(new NodeLog()),
                 group -> {});
         plane.startAfterSearch();

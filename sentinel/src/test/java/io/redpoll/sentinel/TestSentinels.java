@@ -17,7 +17,7 @@ import io.redpoll.proto.rpc.Settings;
 import io.redpoll.proto.rpc.SlotRange;
 import io.redpoll.sentinel.event.Events;
 import io.redpoll.sentinel.event.SentinelLog;
-import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.raft.RaftTiming;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.sentinel.state.Shard;
 import io.redpoll.testing.Await;
@@ -39,7 +39,7 @@ import java.util.stream.IntStream;
 /// Three sentinels and fake nodes in this process, connected by real sockets.
 final class TestSentinels implements AutoCloseable {
     /// Shorter than the default, and still long enough for a busy machine.
-    private static final ControlGroup.Timing TIMING = new ControlGroup.Timing(400, 700);
+    private static final RaftTiming TIMING = new RaftTiming(400, 700);
 
     static final int DOWN_AFTER_MS = 600;
     private static final SentinelLog LOG = new SentinelLog(System.out, Clock.system(ZoneId.systemDefault()));

@@ -7,7 +7,7 @@ import io.redpoll.node.config.ServerConfig;
 import io.redpoll.node.config.TlsConfig;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
-import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.raft.RaftTiming;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ public record SentinelConfig(
         List<HostAndPort> peers,
         List<HostAndPort> knownSentinels,
         Map<String, List<HostAndPort>> knownReplicas,
-        ControlGroup.Timing timing,
+        RaftTiming timing,
         @Nullable String id,
         @Nullable NewClusterSize newCluster,
         List<MasterDirectives> masters) {

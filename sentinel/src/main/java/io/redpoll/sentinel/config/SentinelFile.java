@@ -8,7 +8,7 @@ import io.redpoll.node.config.ConfigLines;
 import io.redpoll.node.config.SentinelDirectives;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
-import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.raft.RaftTiming;
 import io.redpoll.sentinel.state.ControlState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -22,7 +22,7 @@ public final class SentinelFile {
 
     private final List<HostAndPort> peers = new ArrayList<>();
     private final List<HostAndPort> knownSentinels = new ArrayList<>();
-    private ControlGroup.Timing timing = ControlGroup.Timing.DEFAULT;
+    private RaftTiming timing = RaftTiming.DEFAULT;
     private @Nullable String id;
     private @Nullable NewClusterSize newCluster;
     private final Map<String, MasterDirectives> masters = new LinkedHashMap<>();
@@ -163,7 +163,7 @@ public final class SentinelFile {
                 .add(new HostAndPort(values.get(1), port(values.get(2))));
     }
 
-    private static ControlGroup.Timing timing(List<String> values) throws ConfigException {
+    private static RaftTiming timing(List<String> values) throws ConfigException {
         if (values.size() != 2) {
             throw new ConfigException("sentinel election-timeout needs two times in milliseconds");
         }
@@ -172,7 +172,7 @@ public final class SentinelFile {
         if (min < 50 || max <= min) {
             throw new ConfigException("election timeouts must be at least 50 ms, the second above the first");
         }
-        return new ControlGroup.Timing(min, max);
+        return new RaftTiming(min, max);
     }
 
     private static NewClusterSize newCluster(List<String> values) throws ConfigException {

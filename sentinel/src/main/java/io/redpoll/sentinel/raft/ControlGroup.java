@@ -24,7 +24,6 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +61,7 @@ public final class ControlGroup implements AutoCloseable {
     private final RaftDirectory directory;
     private final PeerServer peerServer;
     private final Function<HostAndPort, Channel> channels;
-    private final Timing timing;
+    private final RaftTiming timing;
     private final ShownState shown = new ShownState();
 
     /// Commits hold the read lock and a move holds the write lock, so that no change goes to a group that this sentinel
@@ -102,7 +101,7 @@ public final class ControlGroup implements AutoCloseable {
             HostAndPort self,
             PeerServer peerServer,
             Function<HostAndPort, Channel> channels,
-            Timing timing) {
+            RaftTiming timing) {
         this(directory, self, peerServer, channels, timing, GROUP_CHANGES_OF_PROCESS);
     }
 
@@ -111,7 +110,7 @@ public final class ControlGroup implements AutoCloseable {
             HostAndPort self,
             PeerServer peerServer,
             Function<HostAndPort, Channel> channels,
-            Timing timing,
+            RaftTiming timing,
             Semaphore groupChanges) {
         this.groupChanges = groupChanges;
         this.directory = new RaftDirectory(directory);
@@ -184,7 +183,7 @@ public final class ControlGroup implements AutoCloseable {
     private synchronized void open(String id, List<Peer> firstPeers, boolean isKnown) throws IOException {
         requireOpen();
         var own = new Peer(id, self);
-        var transport = new RaftTransport(channels, timing.electionMsMax);
+        var transport = new RaftTransport(channels, timing.electionMsMax());
         transport.moved(own);
         instance = new RaftInstance(
                 directory.path(), own, firstPeers, isKnown, peerServer, transport, timing, shown.ofNewLog());
@@ -325,17 +324,12 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     RaftServer.Division division() throws IOException {
-        return instance().server.getDivision(RaftInstance.GROUP);
+        return instance().server.getDivision(RaftIds.GROUP);
     }
 
     private boolean isStopped() {
         var running = instance;
         return running == null || running.server.getLifeCycleState().isClosingOrClosed();
-    }
-
-    static RaftGroup group(List<Peer> peers) {
-        return RaftGroup.valueOf(
-                RaftInstance.GROUP, peers.stream().map(Peer::toRaft).toList());
     }
 
     /// Whether this sentinel is not a member of the group.
@@ -377,7 +371,7 @@ public final class ControlGroup implements AutoCloseable {
         if (others.size() == existing.size()) {
             return;
         }
-        try (var client = new GroupClient(new RaftTransport(channels, Timing.DEFAULT.electionMsMax))) {
+        try (var client = new GroupClient(new RaftTransport(channels, RaftTiming.DEFAULT.electionMsMax()))) {
             client.changeMembers(existing, others);
         }
     }
@@ -419,15 +413,6 @@ public final class ControlGroup implements AutoCloseable {
             // Not fatal: the members elect a new leader after the present one was removed.
         }
         client.changeMembers(existing, next);
-    }
-
-    /// How soon the group elects a new leader.
-    ///
-    /// If the group's leader becomes silent together with a master, the failover waits for the group's next leader.
-    /// The default is longer than necessary on an idle machine, because an unnecessary change of the leader delays
-    /// a failover as well.
-    public record Timing(int electionMsMin, int electionMsMax) {
-        public static final Timing DEFAULT = new Timing(1_000, 1_500);
     }
 
     /// Adds a listener for entries that are applied from now on.
@@ -585,7 +570,7 @@ public final class ControlGroup implements AutoCloseable {
         return new LeaderReplacement(instance().transport, selfAsPeer(), configured(), leader, isSuitable);
     }
 
-    public Timing timing() {
+    public RaftTiming timing() {
         return timing;
     }
 
@@ -629,7 +614,7 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if the group did not answer, or has refused the change
     public void commitIn(Peer leader, ControlEntry.Builder entry) throws IOException {
-        try (var client = new GroupClient(new RaftTransport(channels, timing.electionMsMax))) {
+        try (var client = new GroupClient(new RaftTransport(channels, timing.electionMsMax()))) {
             var outcome = parse(client.submit(List.of(leader), entry).getMessage());
             if (!outcome.getAccepted()) {
                 throw new IOException(outcome.getReason());
@@ -679,7 +664,7 @@ public final class ControlGroup implements AutoCloseable {
                 MAP_COPIES_BYTES_MAX / 16,
                 MAP_COPIES_BYTES_MAX);
         try {
-            if (!mapCopies.tryAcquire(bytes, GroupClient.REQUEST_MS_MAX, TimeUnit.MILLISECONDS)) {
+            if (!mapCopies.tryAcquire(bytes, RaftMessages.REQUEST_MS_MAX, TimeUnit.MILLISECONDS)) {
                 throw new IOException("too many changes of the cluster are in progress");
             }
             return bytes;

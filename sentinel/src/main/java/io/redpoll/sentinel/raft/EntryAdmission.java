@@ -33,7 +33,7 @@ final class EntryAdmission {
 
     /// Leaves room for the header that Ratis adds.
     private static final int ENTRY_BYTES_MAX =
-            Math.min(LIMITS.messageBytesMax(), RaftInstance.ENTRY_SIZE_MAX.getSizeInt() - 1024);
+            Math.min(LIMITS.messageBytesMax(), RaftMessages.ENTRY_SIZE_MAX.getSizeInt() - 1024);
 
     /// The reply that the leader keeps has the commit index of each member.
     private static final int MEMBER_BYTES = 24;
@@ -106,7 +106,7 @@ final class EntryAdmission {
         } catch (UnknownChangeException newer) {
             return refusal(request, newer.getMessage() + ". Update all sentinels first");
         }
-        var division = server.getDivision(RaftInstance.GROUP);
+        var division = server.getDivision(RaftIds.GROUP);
         var role = division.getInfo();
         if (!role.isLeader()) {
             return commit.run(); // Ratis refuses it, and names the leader
@@ -197,7 +197,7 @@ final class EntryAdmission {
     /// map lists again. A member that has moved retries until the leader knows its new address.
     private boolean isRemoved(SentinelEntry joining) throws IOException {
         var address = new HostAndPort(joining.getHost(), joining.getPort());
-        return server.getDivision(RaftInstance.GROUP).getRaftConf().getCurrentPeers().stream()
+        return server.getDivision(RaftIds.GROUP).getRaftConf().getCurrentPeers().stream()
                 .map(Peer::of)
                 .map(withPresentAddress)
                 .noneMatch(peer -> peer.member().equals(address));
@@ -220,7 +220,7 @@ final class EntryAdmission {
 
     /// The reply that makes a [GroupClient] repeat its request after a pause.
     RaftClientReply askAgain(RaftClientRequest request) throws IOException {
-        var self = server.getDivision(RaftInstance.GROUP).getMemberId();
+        var self = server.getDivision(RaftIds.GROUP).getMemberId();
         return RaftClientReply.newBuilder()
                 .setRequest(request)
                 .setException(new LeaderNotReadyException(self))

@@ -92,7 +92,7 @@ final class FollowerAdmission {
     }
 
     synchronized AppendEntriesReplyProto append(ByteBuffer bytes) throws IOException {
-        require(bytes.remaining() <= 2 * RaftInstance.ENTRY_SIZE_MAX.getSize(), "size");
+        require(bytes.remaining() <= 2 * RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
         var request =
                 RaftMessages.parse(AppendEntriesRequestProto.getDefaultInstance(), bytes, limits.parsedBytesMax())
                         .toBuilder()
@@ -174,7 +174,7 @@ final class FollowerAdmission {
         term = Math.max(term, request.getPreviousLog().getTerm());
         for (var entry : request.getEntriesList()) {
             require(entry.getTerm() >= term, "term");
-            require(entry.getSerializedSize() <= RaftInstance.ENTRY_SIZE_MAX.getSize(), "size");
+            require(entry.getSerializedSize() <= RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
             term = entry.getTerm();
             switch (entry.getLogEntryBodyCase()) {
                 case STATEMACHINELOGENTRY -> checkChange(entry.getStateMachineLogEntry());
@@ -355,6 +355,6 @@ final class FollowerAdmission {
     }
 
     private RaftServer.Division division() throws IOException {
-        return server.getDivision(RaftInstance.GROUP);
+        return server.getDivision(RaftIds.GROUP);
     }
 }

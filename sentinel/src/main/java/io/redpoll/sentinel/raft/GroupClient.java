@@ -42,10 +42,6 @@ import org.jspecify.annotations.Nullable;
 /// only once, and a new leader is found soon. All attempts have the same call id, so that the group applies an entry
 /// only once.
 final class GroupClient implements AutoCloseable {
-    /// How long a request may take while a majority of the members may be running. Less than the minute for which
-    /// Ratis remembers a call id.
-    static final long REQUEST_MS_MAX = 30_000;
-
     /// How long a request is repeated if most members cannot be reached.
     private static final long UNREACHABLE_MS_MAX = 2_000;
 
@@ -90,7 +86,7 @@ final class GroupClient implements AutoCloseable {
                 to -> RaftClientRequest.newBuilder()
                         .setClientId(id)
                         .setServerId(to)
-                        .setGroupId(RaftInstance.GROUP)
+                        .setGroupId(RaftIds.GROUP)
                         .setCallId(call)
                         .setMessage(message)
                         .setType(RaftClientRequest.writeRequestType())
@@ -107,8 +103,8 @@ final class GroupClient implements AutoCloseable {
                 .setServersInCurrentConf(existing.stream().map(Peer::toRaft).toList())
                 .setServersInNewConf(next.stream().map(Peer::toRaft).toList())
                 .build();
-        var change = start(() ->
-                send(existing, 0, to -> new SetConfigurationRequest(id, to, RaftInstance.GROUP, call, arguments)));
+        var change = start(
+                () -> send(existing, 0, to -> new SetConfigurationRequest(id, to, RaftIds.GROUP, call, arguments)));
         // If the leader has missed a reply from a new member, it learns that the member is up to date only after
         // sending another entry.
         Future<RaftClientReply> emptyEntry = null;
@@ -127,7 +123,7 @@ final class GroupClient implements AutoCloseable {
     void transferLeadership(Peer leader, Peer successor, long timeoutMs) throws IOException {
         transport.addRaftPeers(List.of(leader.toRaft()));
         var request = new TransferLeadershipRequest(
-                id, leader.raftId(), RaftInstance.GROUP, CallId.getAndIncrement(), successor.raftId(), timeoutMs);
+                id, leader.raftId(), RaftIds.GROUP, CallId.getAndIncrement(), successor.raftId(), timeoutMs);
         if (!transport.send(request, timeoutMs + WAIT_MS, 0).isSuccess()) {
             throw new IOException(successor.member() + " has not become the leader");
         }
@@ -186,8 +182,9 @@ final class GroupClient implements AutoCloseable {
             if (Context.current().isCancelled()) {
                 throw new IOException("the caller no longer waits");
             }
-            if (elapsedMs() >= REQUEST_MS_MAX) {
-                throw new IOException("no majority of the sentinels has agreed within " + REQUEST_MS_MAX / 1000 + " s");
+            if (elapsedMs() >= RaftMessages.REQUEST_MS_MAX) {
+                throw new IOException(
+                        "no majority of the sentinels has agreed within " + RaftMessages.REQUEST_MS_MAX / 1000 + " s");
             }
             long failed = members.stream()
                     .filter(member -> failures.containsKey(member.raftId()))
@@ -224,8 +221,8 @@ final class GroupClient implements AutoCloseable {
             }
             var call = open.computeIfAbsent(
                     member,
-                    _ -> start(context.wrap(
-                            () -> transport.send(request.apply(member), REQUEST_MS_MAX - elapsedMs(), mapBytesMax))));
+                    _ -> start(context.wrap(() -> transport.send(
+                            request.apply(member), RaftMessages.REQUEST_MS_MAX - elapsedMs(), mapBytesMax))));
             RaftClientReply reply;
             try {
                 reply = await(call, WAIT_MS);

@@ -74,7 +74,7 @@ record LeaderReplacement(
 
     private static RaftRpcRequestProto.Builder header(Peer from, Peer to) {
         return RaftRpcRequestProto.newBuilder()
-                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftInstance.GROUP.toByteString()))
+                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftIds.GROUP.toByteString()))
                 .setRequestorId(from.raftId().toByteString())
                 .setReplyId(to.raftId().toByteString());
     }

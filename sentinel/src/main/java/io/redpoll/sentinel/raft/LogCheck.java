@@ -89,7 +89,7 @@ final class LogCheck {
             LogSegment.readSegmentFile(
                     file.toFile(),
                     segment.getStartEnd(),
-                    RaftInstance.ENTRY_SIZE_MAX,
+                    RaftMessages.ENTRY_SIZE_MAX,
                     CorruptionPolicy.EXCEPTION,
                     null,
                     entry -> {

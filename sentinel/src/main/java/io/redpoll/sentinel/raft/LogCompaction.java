@@ -30,12 +30,7 @@ final class LogCompaction implements PeriodicCheck {
         var division = group.division();
         if (division.getStateMachine() instanceof ControlMachine machine && machine.bytesSinceSnapshot() > BYTES_MAX) {
             var request = SnapshotManagementRequest.newCreate(
-                    CLIENT,
-                    division.getId(),
-                    RaftInstance.GROUP,
-                    CallId.getAndIncrement(),
-                    GroupClient.REQUEST_MS_MAX,
-                    1);
+                    CLIENT, division.getId(), RaftIds.GROUP, CallId.getAndIncrement(), RaftMessages.REQUEST_MS_MAX, 1);
             division.getRaftServer().snapshotManagement(request);
         }
     }

@@ -28,7 +28,7 @@ final class LogPositions {
     ///
     /// @throws IOException if the position is new and there have been too many
     void admit(TermIndexProto position) throws IOException {
-        var own = server.getDivision(RaftInstance.GROUP).getRaftLog().getTermIndex(position.getIndex());
+        var own = server.getDivision(RaftIds.GROUP).getRaftLog().getTermIndex(position.getIndex());
         if (own == null || own.getTerm() != position.getTerm()) {
             admitUnknown(position);
         }

@@ -24,7 +24,7 @@ public record RaftDirectory(Path path) {
 
     /// The directory in which Ratis keeps its files.
     Path groupDirectory() {
-        return path.resolve(RaftInstance.GROUP.getUuid().toString());
+        return path.resolve(RaftIds.GROUP.getUuid().toString());
     }
 
     /// Creates the directory for a new member.

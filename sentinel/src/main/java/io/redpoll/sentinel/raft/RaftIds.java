@@ -6,10 +6,15 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
+import org.apache.ratis.protocol.RaftGroupId;
 
 /// Limits the Raft ids that other processes can introduce. Ratis keeps each id that it has ever seen until the
 /// process ends, and metrics for each follower. Safe for any thread.
 final class RaftIds {
+    /// All groups have the same name. Which sentinels belong together is determined by their ids.
+    static final RaftGroupId GROUP = RaftGroupId.valueOf(UUID.fromString("72656470-6f6c-4c00-8000-73656e74696e"));
+
     static final RaftIds PROCESS = new RaftIds(StateLimits.PROCESS.heapBytes() / 4);
 
     private final Set<String> known = new HashSet<>();

@@ -9,13 +9,12 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -30,14 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class RaftInstance implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(RaftInstance.class.getName());
 
-    /// All groups have the same name. Which sentinels belong together is determined by their ids.
-    static final RaftGroupId GROUP = RaftGroupId.valueOf(UUID.fromString("72656470-6f6c-4c00-8000-73656e74696e"));
-
     /// How long the leader waits for a reply of a new member before it abandons the change of members. Ratis's default
     /// leaves 3 s for the first reply, which a process that has just started on a busy machine misses.
     private static final TimeDuration NEW_MEMBER_SILENCE_MAX = TimeDuration.valueOf(15, TimeUnit.SECONDS);
-
-    static final SizeInBytes ENTRY_SIZE_MAX = SizeInBytes.valueOf("512KB");
 
     private static final SizeInBytes UNLIMITED = SizeInBytes.valueOf(Integer.MAX_VALUE);
 
@@ -68,7 +62,7 @@ final class RaftInstance implements AutoCloseable {
             boolean isKnown,
             PeerServer peerServer,
             RaftTransport transport,
-            ControlGroup.Timing timing,
+            RaftTiming timing,
             StateListener listener)
             throws IOException {
         this.id = self.id();
@@ -84,14 +78,14 @@ final class RaftInstance implements AutoCloseable {
         var parameters = RaftTransportType.select(transport, properties);
         server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(id))
-                .setGroup(ControlGroup.group(founders))
+                .setGroup(group(founders))
                 .setProperties(properties)
                 .setParameters(parameters)
                 .setStateMachine(machine)
                 .setOption(isKnown ? StartupOption.RECOVER : StartupOption.FORMAT)
                 .build();
         start(server, directory);
-        var division = server.getDivision(GROUP);
+        var division = server.getDivision(RaftIds.GROUP);
         info = division.getInfo();
         machine.started(division.getRaftLog().getNextIndex());
         var own = new RaftService(server, machine::state, transport::present);
@@ -99,6 +93,10 @@ final class RaftInstance implements AutoCloseable {
         service = peerServer.offer(own);
         started.complete(null);
         client = new GroupClient(transport);
+    }
+
+    private static RaftGroup group(List<Peer> peers) {
+        return RaftGroup.valueOf(RaftIds.GROUP, peers.stream().map(Peer::toRaft).toList());
     }
 
     /// If Ratis has one directory and cannot list it, for instance without a free file descriptor, it deletes the log
@@ -130,7 +128,7 @@ final class RaftInstance implements AutoCloseable {
     }
 
     /// @param isAlone whether this member founds a group of one, in which no other member can become the leader
-    private static RaftProperties properties(ControlGroup.Timing timing, boolean isAlone) {
+    private static RaftProperties properties(RaftTiming timing, boolean isAlone) {
         var properties = new RaftProperties();
         var min = TimeDuration.valueOf(timing.electionMsMin(), TimeUnit.MILLISECONDS);
         var max = TimeDuration.valueOf(timing.electionMsMax(), TimeUnit.MILLISECONDS);
@@ -165,7 +163,7 @@ final class RaftInstance implements AutoCloseable {
         // Only admitted entries get there.
         RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
         RaftServerConfigKeys.Log.setQueueByteLimit(properties, UNLIMITED);
-        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, ENTRY_SIZE_MAX);
+        RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, RaftMessages.ENTRY_SIZE_MAX);
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         // Followers can make the leader load all segments that it still has.
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);

@@ -20,10 +20,17 @@ import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.DiscardUnknownFieldsParser;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
+import org.apache.ratis.util.SizeInBytes;
 
 /// Parses and checks the messages of Ratis, which trusts its peers completely. Each method throws an [IOException]
 /// for a message that no sentinel sends.
 final class RaftMessages {
+    static final SizeInBytes ENTRY_SIZE_MAX = SizeInBytes.valueOf("512KB");
+
+    /// How long a request may take while a majority of the members may be running. Less than the minute for which
+    /// Ratis remembers a call id.
+    static final long REQUEST_MS_MAX = 30_000;
+
     /// The heap for a message without entries of the log. It may have two lists of members.
     private static final int PARSED_BYTES_MAX = 128 << 10;
 
@@ -98,7 +105,7 @@ final class RaftMessages {
                         && header.getRepliedCallIdsCount() == 0
                         && header.getSpanContext().getSerializedSize() == 0,
                 "header");
-        require(header.getTimeoutMs() >= 0 && header.getTimeoutMs() <= GroupClient.REQUEST_MS_MAX, "timeout");
+        require(header.getTimeoutMs() >= 0 && header.getTimeoutMs() <= REQUEST_MS_MAX, "timeout");
         checkClientId(header.getRequestorId());
         checkId(header.getReplyId());
     }

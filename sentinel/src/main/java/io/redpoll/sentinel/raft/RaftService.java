@@ -79,7 +79,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     /// The leader according to this member; empty if it knows none, or has left its group.
     Optional<RaftPeerId> leader() {
         try {
-            var info = server.getDivision(RaftInstance.GROUP).getInfo();
+            var info = server.getDivision(RaftIds.GROUP).getInfo();
             return info.isAlive() ? Optional.ofNullable(info.getLeaderId()) : Optional.empty();
         } catch (IOException closing) {
             return Optional.empty();
@@ -93,7 +93,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                 throw new IOException("another sentinel answers there");
             }
             replies.onNext(RaftReply.newBuilder()
-                    .setReply(answer(request, GroupClient.REQUEST_MS_MAX))
+                    .setReply(answer(request, RaftMessages.REQUEST_MS_MAX))
                     .build());
             replies.onCompleted();
         } catch (IOException failed) {
@@ -168,7 +168,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
             throw new IOException("this sentinel has had too many elections");
         }
         if (candidateTerm.getAndSet(term) != term) {
-            var members = server.getDivision(RaftInstance.GROUP).getRaftConf().getAllPeers();
+            var members = server.getDivision(RaftIds.GROUP).getRaftConf().getAllPeers();
             memberLists.add(members.stream()
                     .mapToInt(member -> member.getRaftPeerProto().getSerializedSize())
                     .sum());

@@ -10,7 +10,7 @@ import io.redpoll.node.config.ConfigLines;
 import io.redpoll.node.config.ConfigSources;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.rpc.Settings;
-import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.raft.RaftTiming;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class SentinelFileTest {
         assertEquals(Path.of("").toAbsolutePath(), config.directory());
         assertEquals(List.of(), config.peers());
         assertEquals(List.of(), config.masters());
-        assertEquals(ControlGroup.Timing.DEFAULT, config.timing());
+        assertEquals(RaftTiming.DEFAULT, config.timing());
         assertEquals("", config.password());
         assertFalse(config.server().protectedMode());
     }
@@ -72,7 +72,7 @@ class SentinelFileTest {
         assertEquals(
                 List.of(new HostAndPort("a", 5000), new HostAndPort("b", 5001), new HostAndPort("2001:db8::1", 5002)),
                 config.peers());
-        assertEquals(new ControlGroup.Timing(150, 300), config.timing());
+        assertEquals(new RaftTiming(150, 300), config.timing());
         var master = config.masters().get(0);
         assertEquals(new HostAndPort("127.0.0.1", 6379), master.address());
         assertEquals(2, master.settings().getQuorum());

@@ -14,6 +14,7 @@ import io.redpoll.proto.rpc.Monitor;
 import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.SentinelEntry;
 import io.redpoll.sentinel.raft.ControlGroup;
+import io.redpoll.sentinel.raft.RaftTiming;
 import io.redpoll.sentinel.state.ControlState;
 import io.redpoll.testing.Await;
 import io.redpoll.testing.Ports;
@@ -110,7 +111,7 @@ class SwitchMasterTest {
                 SELF,
                 new PeerServer(0),
                 other -> fail("the group has one member"),
-                new ControlGroup.Timing(50, 100));
+                new RaftTiming(50, 100));
         group.listen(newListener("self"));
         group.start(List.of(SELF), List.of());
         Await.until("it leads", group::leads);

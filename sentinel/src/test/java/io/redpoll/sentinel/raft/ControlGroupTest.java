@@ -61,8 +61,7 @@ class ControlGroupTest {
                 .mapToObj(i -> i == 0 ? SELF : new HostAndPort("127.0.0.1", i))
                 .toList();
         try (var port = new PeerPort(SELF);
-                var group =
-                        new ControlGroup(directory, SELF, port.server(), _ -> fail(), ControlGroup.Timing.DEFAULT)) {
+                var group = new ControlGroup(directory, SELF, port.server(), _ -> fail(), RaftTiming.DEFAULT)) {
             var refusal = assertThrows(IOException.class, () -> group.start(founders, List.of()));
 
             assertTrue(String.valueOf(refusal.getMessage()).endsWith(" members"), refusal::toString);
@@ -148,7 +147,7 @@ class ControlGroupTest {
                         SELF,
                         port.server(),
                         _ -> fail("it is alone"),
-                        ControlGroup.Timing.DEFAULT,
+                        RaftTiming.DEFAULT,
                         new Semaphore(2))) {
             group.changeGroup(() -> group.startAlone("first"));
             assertThrows(

@@ -215,7 +215,7 @@ class ForgedMessagesTest {
                 .setServersInNewConf(List.of())
                 .build();
         var request = new SetConfigurationRequest(
-                ClientId.randomId(), Peer.founder(self).raftId(), RaftInstance.GROUP, 1, arguments);
+                ClientId.randomId(), Peer.founder(self).raftId(), RaftIds.GROUP, 1, arguments);
         assertRefused("list of members", () -> forger.send(request, 30_000, 0));
     }
 
@@ -394,7 +394,7 @@ class ForgedMessagesTest {
 
     private RaftRpcRequestProto.Builder header() {
         return RaftRpcRequestProto.newBuilder()
-                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftInstance.GROUP.toByteString()))
+                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftIds.GROUP.toByteString()))
                 .setRequestorId(Peer.founder(leader).raftId().toByteString())
                 .setReplyId(Peer.founder(self).raftId().toByteString());
     }

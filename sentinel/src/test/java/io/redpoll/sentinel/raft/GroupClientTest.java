@@ -78,7 +78,7 @@ class GroupClientTest {
         private final RaftReply reply;
 
         Follower(Peer leader) {
-            var self = RaftGroupMemberId.valueOf(peer(1).raftId(), RaftInstance.GROUP);
+            var self = RaftGroupMemberId.valueOf(peer(1).raftId(), RaftIds.GROUP);
             var refusal = RaftClientReply.newBuilder()
                     .setClientId(ClientId.randomId())
                     .setServerId(self)

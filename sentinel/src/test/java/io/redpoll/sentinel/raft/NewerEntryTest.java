@@ -56,7 +56,7 @@ class NewerEntryTest {
                 var request = RaftClientRequest.newBuilder()
                         .setClientId(ClientId.randomId())
                         .setServerId(server.getId())
-                        .setGroupId(RaftInstance.GROUP)
+                        .setGroupId(RaftIds.GROUP)
                         .setMessage(Message.valueOf(
                                 ByteString.copyFrom(entry.build().toByteArray())))
                         .setType(RaftClientRequest.writeRequestType())

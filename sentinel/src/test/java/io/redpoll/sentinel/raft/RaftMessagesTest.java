@@ -26,7 +26,7 @@ class RaftMessagesTest {
                 .setRequestorId(ClientId.randomId().toByteString())
                 .setReplyId(ByteString.copyFromUtf8("leader"))
                 .getRaftGroupIdBuilder()
-                .setId(RaftInstance.GROUP.toByteString());
+                .setId(RaftIds.GROUP.toByteString());
         reply.getLeaderSteppingDownExceptionBuilder()
                 .setClassName(LeaderSteppingDownException.class.getName())
                 .setCause(ByteString.copyFrom(array));

@@ -40,7 +40,7 @@ final class TestMember implements AutoCloseable {
                 self,
                 port.server(),
                 this::channel,
-                new ControlGroup.Timing(300, 600));
+                new RaftTiming(300, 600));
         group.start(founders, List.of());
     }
 
