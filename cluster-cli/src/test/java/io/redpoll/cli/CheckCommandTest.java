@@ -20,7 +20,7 @@ class CheckCommandTest {
     private final FakeCluster cluster = new FakeCluster();
 
     @Test
-    void checkIsContentWithAHealthyCluster() {
+    void checkPassesOnAHealthyCluster() {
         cluster.create();
         assertEquals(0, cluster.run("", "check", cluster.at(3)), () -> cluster.screen);
         assertFalse(cluster.screen.contains("[ERR]"), cluster.screen);
@@ -55,7 +55,7 @@ class CheckCommandTest {
     }
 
     @Test
-    void checkSaysFirstWhichKeysCannotBeWritten() {
+    void checkReportsUnwritableKeysFirst() {
         cluster.create();
         cluster.node(0).rpc.shutdownNow();
         assertEquals(1, cluster.run("", "check", cluster.at(1)));

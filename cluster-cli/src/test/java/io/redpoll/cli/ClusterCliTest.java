@@ -34,7 +34,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void usualNodeComesFromTheEnvironment() {
+    void defaultNodeComesFromTheEnvironment() {
         assertEquals(new HostAndPort("127.0.0.1", 7000), ClusterOptions.usualNode(null));
         assertEquals(new HostAndPort("redis", 6379), ClusterOptions.usualNode("redis:6379"));
         assertThrows(OperatorException.class, () -> ClusterOptions.usualNode("tcp://10.0.0.7"));
@@ -57,7 +57,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void aSentinelThatHasNotCaughtUpIsPassedOver() throws IOException {
+    void sentinelThatHasNotCaughtUpIsSkipped() throws IOException {
         cluster.create();
         try (var behind = new FakeSentinel()) {
             assertEquals(
@@ -95,7 +95,7 @@ class ClusterCliTest {
 
     /// The first node is the one that the tool asked for the sentinels.
     @Test
-    void topGoesOnWithoutTheFirstNode() {
+    void topContinuesWithoutTheFirstNode() {
         cluster.create();
         cluster.node(0).onCommand = words -> {
             cluster.node(0).rpc.shutdownNow();
@@ -169,7 +169,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void failoverAcceptsTheBeginningOfAnId() {
+    void failoverAcceptsAnIdPrefix() {
         cluster.create();
         cluster.sentinel.onHandOver = request -> HandOverReply.newBuilder()
                 .setDone(true)
@@ -187,7 +187,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void failoverThatIsRefusedEndsWithOne() {
+    void refusedFailoverExitsWithCode1() {
         cluster.create();
         cluster.sentinel.onHandOver = request ->
                 HandOverReply.newBuilder().setReason("no replica is caught up").build();
@@ -204,7 +204,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void callEndsWithOneWhereANodeRefuses() {
+    void callExitsWithCode1IfANodeRefuses() {
         cluster.create();
         assertEquals(1, cluster.run("", "call", "--only-masters", cluster.at(0), "nonsense"));
         assertEquals(
@@ -217,7 +217,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void anUnreachableNodeIsNamedWithWhatToDo() throws IOException {
+    void errorNamesTheUnreachableNodeAndARemedy() throws IOException {
         String gone = cluster.at(0);
         cluster.node(0).close();
         assertEquals(1, cluster.run("", "info", gone));
@@ -226,7 +226,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void wrongUsageEndsWithTwo() {
+    void wrongUsageExitsWithCode2() {
         assertEquals(2, cluster.run("", "info", "not-an-address"));
         assertEquals(2, cluster.run("", "nonsense"));
         assertEquals(2, cluster.run(""));
@@ -288,7 +288,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void tlsNeedsAnAuthority() {
+    void tlsNeedsACertificateAuthority() {
         assertEquals(1, cluster.run("", "info", cluster.at(0), "--tls"));
         assertTrue(cluster.screen.contains("TLS needs --cacert"), cluster.screen);
         assertEquals(1, cluster.run("", "info", cluster.at(0), "--tls", "--cacert", "ca.crt", "--cert", "own.crt"));

@@ -40,7 +40,7 @@ class CreateCommandTest {
     }
 
     @Test
-    void createChangesNothingWithoutAYes() {
+    void createChangesNothingWithoutConfirmation() {
         assertEquals(1, cluster.run("no\n", "create", cluster.at(0)));
         assertEquals(0, cluster.sentinel.map.getVersion());
         assertTrue(cluster.screen.contains("Nothing was changed"), cluster.screen);
@@ -89,7 +89,7 @@ class CreateCommandTest {
     }
 
     @Test
-    void createNamesWhatIsMissingWhenItsTimeIsUp() {
+    void createReportsWhatIsMissingOnTimeout() {
         cluster.sentinel.onProposal = proposal -> {
             cluster.sentinel.map = FakeCluster.map(proposal.getCreate());
             return ProposalReply.newBuilder().setAccepted(true).build();

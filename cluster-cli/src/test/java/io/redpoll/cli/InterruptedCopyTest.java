@@ -80,7 +80,7 @@ class InterruptedCopyTest {
     }
 
     @Test
-    void backup() throws Exception {
+    void interruptedBackupLeavesNothingBehind() throws Exception {
         sentinel.map = ClusterMap.newBuilder()
                 .setVersion(1)
                 .addNodes(NodeEntry.newBuilder()
@@ -102,7 +102,7 @@ class InterruptedCopyTest {
     }
 
     @Test
-    void importing() throws Exception {
+    void interruptedImportLeavesNothingBehind() throws Exception {
         node.info = "redis_mode:standalone\ncluster_enabled:0\nrole:master\n";
         try (var target = new FakeNode('b')) {
             target.info = node.info;

@@ -29,7 +29,7 @@ class MembershipCommandsTest {
     private final FakeCluster cluster = new FakeCluster();
 
     @Test
-    void forgetTakesOutTheNodesThatAreDown() {
+    void forgetRemovesTheNodesThatAreDown() {
         cluster.create();
         cluster.markAsDown(2, 3);
         assertEquals(1, cluster.run("no\n", "forget", "--down", cluster.at(0)));
@@ -89,7 +89,7 @@ class MembershipCommandsTest {
     }
 
     @Test
-    void addGoesOnWithANodeThatHasJoined() {
+    void addResumesWithANodeThatHasJoined() {
         cluster.create();
         cluster.joinAndFill(2);
         cluster.sentinel.onProposal = proposal -> ProposalReply.getDefaultInstance();
@@ -119,7 +119,7 @@ class MembershipCommandsTest {
     }
 
     @Test
-    void replaceGoesOnAfterTheNewNodeHasJoined() {
+    void replaceResumesAfterTheNewNodeHasJoined() {
         cluster.create();
         cluster.joinAndFill(2);
         cluster.markAsDown();
@@ -164,7 +164,7 @@ class MembershipCommandsTest {
 
     /// Running the same command again would move 100 more slots.
     @Test
-    void reshardThatFailsSaysHowManySlotsTheShardIsToHave() {
+    void failedReshardReportsTheTargetSlotCount() {
         cluster.create();
         assertEquals(1, cluster.run("", "reshard", cluster.at(0), "--to", cluster.at(1), "--slots", "100", "--yes"));
         assertTrue(cluster.screen.contains("shard-1 still has some of the slots"), cluster.screen);

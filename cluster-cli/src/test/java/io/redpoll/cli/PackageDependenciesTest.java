@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class PackageDependenciesTest {
     @Test
-    void packagesDoNotDependOnEachOtherInCircles() {
+    void packagesHaveNoCycles() {
         var classes = new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
                 .importPackages("io.redpoll.cli");

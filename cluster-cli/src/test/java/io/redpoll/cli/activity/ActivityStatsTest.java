@@ -21,7 +21,7 @@ class ActivityStatsTest {
     }
 
     @Test
-    void ratesAreThoseBetweenTwoReadings() {
+    void ratesAreComputedFromTwoReadings() {
         var activity = ActivityStats.between(
                 counters(10, "a", 100, Map.of(8L, 100L)), counters(12, "a", 300, Map.of(8L, 298L, 64L, 2L)));
         assertEquals(100, activity.value(Metric.OPERATIONS));

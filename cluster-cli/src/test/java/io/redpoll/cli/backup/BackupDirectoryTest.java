@@ -63,7 +63,7 @@ class BackupDirectoryTest {
     }
 
     @Test
-    void whatIsWrittenIsReadAgain() throws IOException {
+    void backupCanBeReadBack() throws IOException {
         write();
         var manifest = manifest(BackupManifest.FORMAT, shard(2, ""));
         directory.write(manifest);
@@ -94,7 +94,7 @@ class BackupDirectoryTest {
     }
 
     @Test
-    void withoutAManifestThereIsNoBackup() throws IOException {
+    void directoryWithoutAManifestIsRefused() throws IOException {
         write();
         var refused = assertThrows(OperatorException.class, directory::manifest);
         assertTrue(String.valueOf(refused.getMessage()).contains("no complete backup"));
@@ -140,7 +140,7 @@ class BackupDirectoryTest {
     }
 
     @Test
-    void aFileThatEndsTooEarlyIsDamaged() throws IOException {
+    void truncatedFileIsReportedAsDamaged() throws IOException {
         for (int length = 0; length < RDB.length; length++) {
             Files.write(directory.file(FILE), Arrays.copyOf(RDB, length));
             assertThrows(OperatorException.class, () -> directory.contents(FILE));
@@ -148,7 +148,7 @@ class BackupDirectoryTest {
     }
 
     @Test
-    void aDirectoryThatHoldsSomethingIsRefused() throws IOException {
+    void nonEmptyDirectoryIsRefused() throws IOException {
         write();
         assertThrows(OperatorException.class, directory::make);
         directory.remove();
@@ -156,7 +156,7 @@ class BackupDirectoryTest {
     }
 
     @Test
-    void entriesAreShownAsTheyAre() throws IOException {
+    void visitorGetsEntriesUnchanged() throws IOException {
         write();
         var shown = new ArrayList<String>();
         var payloads = new ArrayList<byte[]>();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class BackupManifestTest {
     /// Keys of slot 50, which moves key by key, are in both shards.
     @Test
-    void copiesAreThoseThatClientsDoNotRead() {
+    void importingAndMovedAwaySlotsCountAsCopies() {
         var source = ShardEntry.newBuilder().setId("a").addSlots(SlotRanges.range(0, 99));
         var target = ShardEntry.newBuilder()
                 .setId("b")

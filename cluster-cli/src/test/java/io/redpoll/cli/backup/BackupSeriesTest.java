@@ -54,7 +54,7 @@ class BackupSeriesTest {
     }
 
     @Test
-    void whatIsNoCompleteBackupStaysAndDoesNotCount() throws IOException {
+    void incompleteBackupsAreNeitherRemovedNorCounted() throws IOException {
         var withMore = backUp(1);
         Files.writeString(withMore.resolve("notes"), "before the move");
         var empty = Files.createDirectory(path.resolve("2026-01-02T03-00-00Z"));

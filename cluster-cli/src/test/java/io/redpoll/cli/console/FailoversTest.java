@@ -33,7 +33,7 @@ class FailoversTest {
     }
 
     @Test
-    void aPlannedFailoverHasNotLostWhatWasLostBefore() {
+    void plannedFailoverDoesNotReportEarlierLosses() {
         failovers.observe(view("a", Map.of("a", MASTER)), 0, 0);
         failovers.observe(view("b", Map.of("b", MASTER)), 0, 0);
         assertFalse(failovers.json().get(0).has("undoneBytes"));

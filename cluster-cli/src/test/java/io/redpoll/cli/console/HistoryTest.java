@@ -41,7 +41,7 @@ class HistoryTest {
     }
 
     @Test
-    void aDayOfAHundredNodesIsOneValueForEachSample() {
+    void historyOfAHundredNodesHasOneValuePerSample() {
         int samples = 24 * 3600 / 20;
         var day = new History(samples);
         var activities = new HashMap<String, ActivityStats>();

@@ -103,7 +103,7 @@ class SessionsTest {
     }
 
     @Test
-    void whatHappensWhileNobodyIsLoggedInIsKept() throws InterruptedException {
+    void failoversAreRecordedWhileNoUserIsLoggedIn() throws InterruptedException {
         var id = sessions.logIn("default", "");
         var first = Objects.requireNonNull(sessions.find(id));
         await(first, state -> state.path("version").asInt(0) == 1);
@@ -139,7 +139,7 @@ class SessionsTest {
     }
 
     @Test
-    void aUserWhomTheSentinelsRefuseSeesTheCluster() throws InterruptedException {
+    void userRefusedByTheSentinelsStillSeesTheCluster() throws InterruptedException {
         sentinel.refusal = "NOPERM Not for this user";
         for (var node : List.of(one, other)) {
             node.status = node.status.toBuilder().setMap(sentinel.map).build();
@@ -154,7 +154,7 @@ class SessionsTest {
     }
 
     @Test
-    void theOverviewIsNotForAUserWithoutClusterNodes() {
+    void overviewNeedsPermissionForClusterNodes() {
         one.nodesReply =
                 new FakeResp.Refusal("NOPERM User reader has no permissions to run the 'cluster|nodes' command");
         other.nodesReply = one.nodesReply;

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ProducerIdsTest {
     @Test
-    void onlyTheOptionIsTakenOut() {
+    void onlyTheIdempotencyOptionIsRemoved() {
         assertRemoved("XADD k 1-1 f v", "XADD k IDMP producer id 1-1 f v");
         assertRemoved("XADD k 1-1 f v", "XADD k idmpauto producer 1-1 f v");
         assertRemoved("XADD k MAXLEN ~ 10 LIMIT 5 1-1 f v", "XADD k MAXLEN ~ 10 LIMIT 5 IDMP producer id 1-1 f v");

@@ -9,14 +9,14 @@ import picocli.CommandLine.TypeConversionException;
 
 class SourceAddressTest {
     @Test
-    void hostAloneHasTheUsualPort() {
+    void hostWithoutPortGetsTheDefaultPort() {
         assertEquals(
                 new SourceAddress(new HostAndPort("db", 6379), null, null, false, ""),
                 SourceAddress.parse("redis://db"));
     }
 
     @Test
-    void everythingIsRead() {
+    void allPartsOfAnAddressAreParsed() {
         assertEquals(
                 new SourceAddress(new HostAndPort("::1", 7000), "me", "p@ss/+", true, "main"),
                 SourceAddress.parse("rediss://me:p%40ss%2F+@[::1]:7000/main"));

@@ -19,7 +19,7 @@ class LayoutTest {
     }
 
     @Test
-    void slotsAreCutWithoutAGapForAnyNumberOfMasters() {
+    void slotsAreSplitWithoutAGapForAnyNumberOfMasters() {
         for (int masters : IntStream.rangeClosed(1, 1000).toArray()) {
             var ranges = SlotRanges.split(masters);
             assertEquals(masters, ranges.size());
@@ -59,7 +59,7 @@ class LayoutTest {
     }
 
     @Test
-    void dealingThatLeavesTheLastShardWithItsOwnHostIsRepaired() {
+    void replicasAreSwappedIfTheLastShardWouldBeOnOneHost() {
         var layout = Layout.of(nodes("a:1", "b:1", "c:1", "b:2", "a:2", "c:2"), 1);
         assertEquals(0, layout.crowded());
     }
