@@ -69,7 +69,7 @@ class DoublesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void whatIsWrittenIsShortAndReadsAsTheSame(long round) {
+    void outputIsShortAndRoundTrips(long round) {
         var random = new SplittableRandom(Seed.of(round));
         for (int i = 0; i < 10_000; i++) {
             double value = any(random);
@@ -85,7 +85,7 @@ class DoublesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void readsWhatJavaReads(long round) {
+    void parsingMatchesJava(long round) {
         var random = new SplittableRandom(Seed.of(round));
         for (int i = 0; i < 10_000; i++) {
             var text = new BigDecimal(
@@ -127,12 +127,12 @@ class DoublesTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"", "abc", "1 ", " 1", "nan", "1e400", "1e-400", "0x", "1f", "1d", ".", "-", "1.2.3", "--1"})
-    void whatIsNoNumberIsNone(String text) {
+    void invalidNumbersAreRejected(String text) {
         assertEquals(Double.NaN, parse(text));
     }
 
     @Test
-    void endsOfRangesAreReadLeniently() {
+    void rangeBoundsAreParsedLeniently() {
         assertEquals(0, parseLeniently(""));
         assertEquals(3, parseLeniently(" 3"));
         assertEquals(Double.POSITIVE_INFINITY, parseLeniently("1e400"));

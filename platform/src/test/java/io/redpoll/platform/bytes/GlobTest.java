@@ -37,7 +37,7 @@ class GlobTest {
         "a\\, a\\, true",
         "ABC, abc, false"
     })
-    void itMatchesAsRedisDoes(String pattern, String text, boolean expected) {
+    void matchesAsRedisDoes(String pattern, String text, boolean expected) {
         assertEquals(expected, Glob.matches(Slice.of(pattern), Slice.of(text)));
     }
 

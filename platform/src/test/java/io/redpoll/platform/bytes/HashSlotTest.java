@@ -32,12 +32,12 @@ class HashSlotTest {
     }
 
     @Test
-    void theCheckValueIsTheSpecifications() {
+    void crcCheckValueMatchesTheSpecification() {
         assertEquals(0x31c3, sliced("123456789".getBytes(StandardCharsets.US_ASCII)));
     }
 
     @Test
-    void eightBytesAStepGiveWhatOneBitAStepGives() {
+    void tableDrivenCrcMatchesBitwiseCrc() {
         Chance.tries(1000, chance -> {
             byte[] bytes = chance.bytes(0, 70);
             assertEquals(bitwise(bytes), sliced(bytes));
@@ -68,7 +68,7 @@ class HashSlotTest {
 
     @ParameterizedTest
     @CsvSource({"foo{}{bar}", "{}", "{", "}", "a{b", "a}b{", "{}x"})
-    void anEmptyOrOpenTagIsNone(String key) {
+    void emptyOrUnclosedTagIsIgnored(String key) {
         assertEquals(bitwise(key.getBytes(StandardCharsets.UTF_8)) % HashSlot.COUNT, slot(key));
     }
 
@@ -78,7 +78,7 @@ class HashSlotTest {
     }
 
     @Test
-    void aSliceThatIsPointedElsewhereForgetsItsSlotAndHash() {
+    void repointedSliceClearsItsCachedSlotAndHash() {
         var slice = new Slice().point(Slice.of("foo"));
         assertEquals(12182, slice.slot());
         long hash = slice.hash();

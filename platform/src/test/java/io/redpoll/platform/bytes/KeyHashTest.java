@@ -17,7 +17,7 @@ class KeyHashTest {
     private static final int KEYS = 1 << 16;
 
     @Test
-    void theHashDependsOnTheBytesAloneWhereverTheyLie() {
+    void hashDoesNotDependOnTheAddress() {
         Chance.tries(1000, chance -> {
             byte[] bytes = chance.bytes(0, 100);
             int shift = chance.upTo(9);
@@ -30,7 +30,7 @@ class KeyHashTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"%d", "key:%d", "key:%012d", "user:{%d}:profile:and:a:long:tail"})
-    void keysThatCountUpSpreadOverTheLeadingAndTheLastBits(String format) {
+    void sequentialKeysSpreadOverHighAndLowBits(String format) {
         var hashes = IntStream.range(0, KEYS)
                 .mapToLong(i -> Slice.of(format.formatted(i)).hash())
                 .toArray();
@@ -67,7 +67,7 @@ class KeyHashTest {
     }
 
     @Test
-    void lengthCounts() {
+    void hashDependsOnTheLength() {
         var hashes = new HashSet<Long>();
         for (int length = 0; length < 64; length++) {
             hashes.add(Slice.of(new byte[length]).hash());

@@ -43,7 +43,7 @@ class MemoryTest {
     }
 
     @Test
-    void soAreBytesThatDifferInOnePlace() {
+    void singleByteDifferencesCompareAsInArrays() {
         Chance.tries(1000, chance -> {
             byte[] one = chance.bytes(1, 40);
             int place = chance.upTo(one.length - 1);
@@ -64,7 +64,7 @@ class MemoryTest {
     }
 
     @Test
-    void numbersLieInMemoryWithTheirLowestByteFirst() {
+    void numbersAreLittleEndian() {
         Chance.tries(1000, chance -> putsAndGets(chance.number(), chance.upTo(7)));
     }
 

@@ -40,7 +40,7 @@ class NumbersTest {
     }
 
     @Test
-    void soAreTheNeighboursOfThePowersOfTen() {
+    void numbersNearPowersOfTenMatchJava() {
         long power = 1;
         for (int exponent = 0; exponent <= 18; exponent++) {
             for (long value : new long[] {power - 1, power, power + 1}) {
@@ -53,7 +53,7 @@ class NumbersTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, -1, 9, -9, Long.MAX_VALUE, Long.MIN_VALUE, Long.MAX_VALUE - 1, Long.MIN_VALUE + 1})
-    void soAreTheEndsOfTheRange(long value) {
+    void smallestAndLargestLongsMatchJava(long value) {
         agreesWithLong(value);
     }
 
@@ -85,13 +85,13 @@ class NumbersTest {
                 "-18446744073709551617",
                 "١"
             })
-    void whatRedisWouldNotTakeIsNoNumber(String text) {
+    void numbersThatRedisRejectsAreRejected(String text) {
         assertFalse(text(text).isLong(), text);
     }
 
     /// A text counts as a number exactly if Java parses it and writes the same text for the result.
     @Test
-    void anyTextIsJudgedAsJavaWould() {
+    void randomTextIsValidatedAsInJava() {
         Chance.tries(5000, chance -> isJudgedAsJavaWould(chance.text("-+ a0123456789", 21)));
     }
 

@@ -43,7 +43,7 @@ class Xxh3Test {
         "2049, 5045460f5d85c275",
         "5000, 559fff92c2b7f8ee"
     })
-    void hashIsThatOfTheReference(int length, String expected) {
+    void hashMatchesTheReferenceImplementation(int length, String expected) {
         var bytes = new byte[length];
         for (int i = 0; i < length; i++) {
             bytes[i] = (byte) (i * 31 + 7);

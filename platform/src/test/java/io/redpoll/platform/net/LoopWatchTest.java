@@ -35,7 +35,7 @@ class LoopWatchTest {
     }
 
     @Test
-    void nobodyIsBlamedForATimeInWhichNobodyAsked() {
+    void timeBetweenChecksDoesNotCountAsAStall() {
         watch.add(List.<Executor>of(tasks::add));
         pass(3_600);
         assertTrue(watch.isTurning());

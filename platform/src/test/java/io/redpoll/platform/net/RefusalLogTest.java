@@ -58,7 +58,7 @@ class RefusalLogTest {
     }
 
     @Test
-    void eachAddressGetsALineAMinute() {
+    void eachAddressIsLoggedOnceAMinute() {
         assertEquals(
                 List.of("Refused a connection from 10.0.0.9: no proof", "Refused a connection from 10.0.0.8: no proof"),
                 linesOf(() -> {

@@ -14,7 +14,7 @@ class LogFileTest {
     Path directory;
 
     @Test
-    void aFileThatWasMovedIsBegunAnew() throws IOException {
+    void movedFileIsRecreated() throws IOException {
         var path = directory.resolve("a.log");
         Files.writeString(path, "0");
         try (var log = new LogFile(path)) {
@@ -31,7 +31,7 @@ class LogFileTest {
     }
 
     @Test
-    void linesGoOnToTheOldFileWhileThereIsNoPlaceForANewOne() throws IOException {
+    void oldFileIsUsedWhileANewOneCannotBeCreated() throws IOException {
         var logs = Files.createDirectory(directory.resolve("logs"));
         try (var log = new LogFile(logs.resolve("a.log"))) {
             var moved = Files.move(logs, directory.resolve("moved"));

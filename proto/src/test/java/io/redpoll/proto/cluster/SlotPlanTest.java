@@ -37,7 +37,7 @@ class SlotPlanTest {
     }
 
     @Test
-    void aNewShardGetsItsShareOfAll() {
+    void newShardGetsSlotsFromAllOthers() {
         assertEquals(
                 "two > fresh: 9557-10922; one > fresh: 4096-5460; three > fresh: 15019-16383",
                 text(SlotPlan.rebalance(List.of(one, two, three, fresh))));
@@ -88,13 +88,13 @@ class SlotPlanTest {
     }
 
     @Test
-    void aShardThatLeavesGivesToAllOthers() {
+    void leavingShardGivesSlotsToAllOthers() {
         assertEquals(
                 "three > two: 13654-16383; three > one: 10923-13653", text(SlotPlan.empty(three, List.of(one, two))));
     }
 
     @Test
-    void whatWasLeftHalfWayIsFoundInTheMap() {
+    void unfinishedMovesAreFoundInTheMap() {
         var map = ClusterMap.newBuilder()
                 .addShards(one)
                 .addShards(two)

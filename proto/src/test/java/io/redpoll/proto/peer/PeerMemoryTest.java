@@ -126,7 +126,7 @@ class PeerMemoryTest {
     }
 
     @Test
-    void streamsThatAreNoCallsCloseOnlyTheirConnection() throws IOException {
+    void nonGrpcStreamsCloseOnlyTheirConnection() throws IOException {
         var frames = new GrpcFrames();
         for (int i = 0; i < 120; i++) {
             frames.request("GET", "/");

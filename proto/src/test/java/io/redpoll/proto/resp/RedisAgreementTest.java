@@ -98,7 +98,7 @@ class RedisAgreementTest {
                 "'\r\n",
                 "\"\\x0\"\"\n"
             })
-    void protocolErrorsAreRediss(String input) throws IOException {
+    void protocolErrorsMatchRedis(String input) throws IOException {
         String ours = error(input, RespLimits.DEFAULT);
         String theirs = answer(open, input);
         // Redis replaces line breaks in errors by blanks, while we write the code of the byte.
@@ -114,26 +114,26 @@ class RedisAgreementTest {
                 "*1\r\n$536870912\r\n",
                 "*1\r\n$99999999999\r\n"
             })
-    void errorsOfStrangersAreRediss(String input) throws IOException {
+    void errorsBeforeAuthenticationMatchRedis(String input) throws IOException {
         assertEquals(answer(guarded, input), error(input, RespLimits.UNAUTHENTICATED));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"*10\r\n", "*1\r\n$16384\r\n", "*-1\r\n", "*0\r\n", "\r\n", "*3\r\n$3\r\nSET\r\n", "PI"})
-    void whatIsNoErrorYetIsNoneForRedis(String input) throws IOException {
+    void incompleteRequestsAreNotErrorsInRedisEither(String input) throws IOException {
         assertEquals("none", error(input, RespLimits.UNAUTHENTICATED));
         assertTrue(!answer(guarded, input).contains("Protocol error"), input);
     }
 
     @Test
-    void aLineThatIsTooLongIsRefusedInTheSameWords() throws IOException {
+    void errorForATooLongLineMatchesRedis() throws IOException {
         String input = "x".repeat(64 * 1024 + 1);
         assertEquals(answer(open, input), error(input, RespLimits.DEFAULT));
     }
 
     /// ECHO with all kinds of quotes, a hundred lines at a time.
     @RepeatedTest(20)
-    void plainLinesAreSplitAsRedisDoes(RepetitionInfo repetition) throws IOException {
+    void inlineCommandsAreSplitAsInRedis(RepetitionInfo repetition) throws IOException {
         var random = new Random(Seed.of(repetition.getCurrentRepetition()));
         var texts = new RequestTexts(random);
         for (int i = 0; i < 100; i++) {

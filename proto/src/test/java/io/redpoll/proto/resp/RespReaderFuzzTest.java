@@ -21,7 +21,7 @@ class RespReaderFuzzTest {
     }
 
     @Test
-    void validRequestsAreFoundHoweverTheyAreCut() {
+    void validRequestsAreParsedInAnyFragmentation() {
         Chance.tries(200, chance -> {
             var random = chance.random();
             String input = new RequestTexts(random).valid();
@@ -31,7 +31,7 @@ class RespReaderFuzzTest {
     }
 
     @Test
-    void spoiledRequestsAreFoundUpToTheError() {
+    void corruptedRequestsAreParsedUpToTheError() {
         Chance.tries(400, chance -> {
             var random = chance.random();
             agrees(new RequestTexts(random).spoiled(), RespLimits.DEFAULT, random);
@@ -39,7 +39,7 @@ class RespReaderFuzzTest {
     }
 
     @Test
-    void spoiledRequestsOfStrangersToo() {
+    void corruptedRequestsBeforeAuthenticationAreParsedUpToTheError() {
         Chance.tries(400, chance -> {
             var random = chance.random();
             agrees(new RequestTexts(random).spoiled(), RespLimits.UNAUTHENTICATED, random);
@@ -47,7 +47,7 @@ class RespReaderFuzzTest {
     }
 
     @Test
-    void garbageIsRefusedInTheSameWords() {
+    void garbageGetsTheSameErrorAsFromTheNaiveParser() {
         Chance.tries(1000, chance -> {
             var random = chance.random();
             var texts = new RequestTexts(random);

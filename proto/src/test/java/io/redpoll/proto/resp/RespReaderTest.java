@@ -72,7 +72,7 @@ class RespReaderTest {
 
     /// The later requests of a blocked client are read again, so quotes must not be removed in place.
     @Test
-    void aPlainLineCanBeReadAgain() {
+    void inlineCommandCanBeParsedTwice() {
         var input = bytes("echo \"a b\" 'c'\n");
         var reader = new RespReader(RespLimits.DEFAULT);
         for (int i = 0; i < 2; i++) {
@@ -86,7 +86,7 @@ class RespReaderTest {
     }
 
     @Test
-    void longPlainLinesWaitUntilTheCopiesOfOthersAreDone() {
+    void longInlineCommandBetweenShortOnesIsParsed() {
         String word = "w".repeat(5000);
         var arrivals = new Arrivals(RespLimits.DEFAULT, new Random(Seed.get()));
         arrivals.arrive("echo 1\necho " + word + "\necho 2\n");
@@ -94,7 +94,7 @@ class RespReaderTest {
     }
 
     @Test
-    void beforeAuthenticationTenArgumentsOf16KiBAreTheMost() {
+    void unauthenticatedRequestsAreLimitedToTenArgumentsOf16KiB() {
         String most = "*10\r\n" + ("$16384\r\n" + "x".repeat(16384) + "\r\n").repeat(10);
         var arrivals = new Arrivals(RespLimits.UNAUTHENTICATED, new Random(Seed.get()));
         arrivals.arrive(most);
@@ -113,14 +113,14 @@ class RespReaderTest {
     }
 
     @Test
-    void aPlainLineEndsSomewhere() {
+    void inlineCommandWithoutLineEndIsLimited() {
         assertNull(error("x".repeat(64 * 1024), RespLimits.DEFAULT));
         assertEquals("Protocol error: too big inline request", error("x".repeat(64 * 1024 + 1), RespLimits.DEFAULT));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"*2147483647\r\n", "*1\r\n$536870912\r\n", "*2147483647\r\n$536870912\r\n"})
-    void whatIsAnnouncedTakesNoMemory(String announcement) {
+    void announcedLengthsAllocateNoMemory(String announcement) {
         var input = bytes(announcement);
         var reader = new RespReader(RespLimits.DEFAULT);
         int capacity = requests.argumentCapacity();
@@ -131,7 +131,7 @@ class RespReaderTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 7, 65536})
-    void whatWasUnderstoodIsNotLookedAtAgain(int piece) {
+    void parsedArgumentsAreNotScannedAgain(int piece) {
         String text = RequestTexts.array(Collections.nCopies(5000, "argument"));
         var input = bytes(text);
         long start = input.address();
@@ -157,7 +157,7 @@ class RespReaderTest {
     }
 
     @Test
-    void aPlainLineIsNotSearchedTwice() {
+    void inlineCommandIsNotScannedTwice() {
         var input = bytes("echo " + "x".repeat(1000) + "\n");
         long start = input.address();
         var reader = new RespReader(RespLimits.DEFAULT);
@@ -173,7 +173,7 @@ class RespReaderTest {
 
     /// `-0` is invalid whatever follows, like any other number with a leading zero.
     @Test
-    void aMinusBeforeAZeroIsRefusedAtOnce() {
+    void negativeZeroIsRefusedAtOnce() {
         refusesWholeAndCut("*-0", "Protocol error: invalid multibulk length");
         refusesWholeAndCut("*2\r\n$-0", "Protocol error: invalid bulk length");
     }

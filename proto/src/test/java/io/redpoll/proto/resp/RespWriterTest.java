@@ -46,7 +46,7 @@ class RespWriterTest {
     }
 
     @Test
-    void whatBothProtocolsHave() {
+    void commonTypesAreTheSameInResp2AndResp3() {
         writes("+OK|", RespWriter::ok);
         writes("+PONG|", writer -> writer.simple("PONG"));
         writes("-ERR syntax error|", writer -> writer.error("ERR syntax error"));
@@ -102,7 +102,7 @@ class RespWriterTest {
     }
 
     @Test
-    void whatResp2Lacks() {
+    void resp3TypesFallBackToResp2Types() {
         writes("$-1|", "_|", RespWriter::nil);
         writes("*-1|", "_|", RespWriter::nilArray);
         writes("*4|", "%2|", writer -> writer.map(2));
@@ -116,7 +116,7 @@ class RespWriterTest {
     }
 
     @Test
-    void anErrorStaysOnItsLine() {
+    void errorContainsNoLineBreaks() {
         writes("-ERR unknown command 'a  +OK b'|", writer -> writer.error("ERR unknown command 'a\r\n+OK\nb'"));
     }
 
@@ -154,7 +154,7 @@ class RespWriterTest {
     }
 
     @Test
-    void anArraysLengthMayBecomeKnownAfterItsElements() {
+    void arrayLengthCanBeWrittenAfterTheElements() {
         writes("+OK|*12|" + ":3|".repeat(12) + "+OK|", writer -> {
             writer.ok();
             int mark = writer.size();
@@ -181,7 +181,7 @@ class RespWriterTest {
     }
 
     @Test
-    void whatWasWrittenCanBeTakenBack() {
+    void outputCanBeTruncated() {
         var writer = new RespWriter(PooledByteBufAllocator.DEFAULT);
         writer.ok();
         int mark = writer.size();

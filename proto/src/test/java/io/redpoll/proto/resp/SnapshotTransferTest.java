@@ -20,7 +20,7 @@ class SnapshotTransferTest {
     private static final String MARK = "0123456789abcdef0123456789abcdef01234567";
 
     @Test
-    void fileOfAnnouncedLengthEndsThere() throws IOException {
+    void fileWithAnnouncedLengthIsReadToThatLength() throws IOException {
         var in = new ByteArrayInputStream("\n\n$5\r\nREDISrest".getBytes(US_ASCII));
         var out = new ByteArrayOutputStream();
         SnapshotTransfer.copy(in, out);
@@ -30,7 +30,7 @@ class SnapshotTransferTest {
 
     /// For any size of the pieces in which the bytes arrive.
     @Test
-    void fileBeforeAMarkIsCopiedWithoutIt() throws IOException {
+    void fileWithAnEndMarkIsCopiedWithoutTheMark() throws IOException {
         long seed = Seed.get();
         var random = new Random(seed);
         for (int length : new int[] {0, 1, 39, 40, 41, 5000, 200_000}) {
@@ -56,7 +56,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void cutFilesAndOtherAnswersAreErrors() {
+    void truncatedFilesAndUnexpectedRepliesAreErrors() {
         for (var sent : new String[] {"", "$5\r\nRED", "$EOF:" + MARK + "\r\nREDIS" + MARK.substring(1)}) {
             assertThrows(EOFException.class, () -> copy(sent), sent);
         }

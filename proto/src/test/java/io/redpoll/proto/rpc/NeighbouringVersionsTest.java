@@ -27,7 +27,7 @@ class NeighbouringVersionsTest {
             StatusReply.getDescriptor().getFile());
 
     @Test
-    void whatTheLastReleaseKnowsStaysAsItIs() throws IOException {
+    void protocolOfTheLastReleaseIsUnchanged() throws IOException {
         var now = lines();
         var written = Path.of("target", "protocol.txt");
         Files.createDirectories(Objects.requireNonNull(written.getParent()));
