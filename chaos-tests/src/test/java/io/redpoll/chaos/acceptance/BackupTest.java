@@ -50,7 +50,7 @@ class BackupTest {
     /// snapshot contains the first writes of each writer, without a gap.
     @Test
     @Rotates
-    void aBackupUnderLoadIsOfOneMomentWhateverItIsRestoredTo(LocalServers servers) throws Exception {
+    void backupUnderLoadRestoresOnePointInTimeToAnyTarget(LocalServers servers) throws Exception {
         var source = cluster(servers, 3);
         create(source);
         var backup = servers.directory().resolve("backup");

@@ -115,7 +115,7 @@ class BadInputTest {
     }
 
     @Test
-    void aTornTailIsCutAndSaid(LocalServers servers) throws Exception {
+    void tornTailIsTruncatedAndLogged(LocalServers servers) throws Exception {
         var node = writtenNode(servers);
         var increment = increment(servers, node);
         byte[] bytes = Files.readAllBytes(increment);
@@ -127,7 +127,7 @@ class BadInputTest {
     }
 
     @Test
-    void aTornTailIsRefusedWhereThatIsAskedFor(LocalServers servers) throws Exception {
+    void tornTailIsRefusedIfConfigured(LocalServers servers) throws Exception {
         var node = writtenNode(servers, "--aof-load-truncated", "no");
         var increment = increment(servers, node);
         byte[] bytes = Files.readAllBytes(increment);

@@ -52,7 +52,7 @@ class ChartTest {
 
     @ParameterizedTest
     @MethodSource("examples")
-    void helmFindsNoFault(Path values) {
+    void helmLintPasses(Path values) {
         var outcome = Programs.run(LIMIT, "helm", "lint", "--strict", CHART.toString(), "--values", values.toString());
         assertEquals(0, outcome.code(), outcome.output());
     }
@@ -121,7 +121,7 @@ class ChartTest {
     }
 
     @Test
-    void alertsAndDashboardAreThoseOfTheMonitoringFolder() throws IOException {
+    void alertsAndDashboardMatchTheMonitoringFolder() throws IOException {
         var manifests =
                 rendered("--values", CHART.resolve("ci/cluster-values.yaml").toString());
         var monitoring = DEPLOY.resolve("monitoring");
@@ -150,7 +150,7 @@ class ChartTest {
             console.enabled=true,architecture=standalone       | console needs architecture=cluster
             restore.directory=2026-01-31T03-00-00Z             | restore.existingClaim
             """)
-    void whatCannotWorkIsRefused(String value, String reason) {
+    void invalidValuesAreRefused(String value, String reason) {
         var outcome = Programs.run(
                 LIMIT, "helm", "template", "redpoll", CHART.toString(), "--set", "auth.password=x", "--set", value);
         assertNotEquals(0, outcome.code(), outcome.output());
@@ -202,7 +202,7 @@ class ChartTest {
     }
 
     @Test
-    void manifestsForKubectlAreThoseOfTheChart() throws IOException {
+    void manifestsForKubectlMatchTheChart() throws IOException {
         assertEquals(
                 objects(rendered(
                         "--skip-tests",

@@ -62,7 +62,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void aReplicaServesReadsToThoseWhoAskedForIt() throws IOException {
+    void replicaServesReadsAfterReadonly() throws IOException {
         try (var master = new Wire(masterOfFoo);
                 var wire = new Wire(replicaOfFoo)) {
             master.ask("SET", "foo", "1");
@@ -163,7 +163,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void theStateIsWell() throws IOException {
+    void clusterStateIsOk() throws IOException {
         for (var node : cluster.nodes()) {
             var info = text(node, "CLUSTER", "INFO").lines().toList();
             for (var line : List.of(

@@ -32,7 +32,7 @@ class ClusterUsersTest {
     }
 
     @Test
-    void userHoldsOnAllNodes(ClusterUnderTest cluster) throws Exception {
+    void userExistsOnAllNodes(ClusterUnderTest cluster) throws Exception {
         var nodes = cluster.nodes();
         assertEquals("OK", Wire.ask(nodes.getFirst(), "ACL", "SETUSER", "app", "on", ">secret", "~*", "+get"));
         assertTrue(canLogIn(nodes.getFirst()), "the node that was asked has the user when it replies");

@@ -141,7 +141,7 @@ class ConsoleCommandsTest {
     }
 
     @Test
-    void elementsAreChangedAfterAQuestion(ClusterUnderTest cluster) throws IOException {
+    void elementsAreChangedAfterConfirmation(ClusterUnderTest cluster) throws IOException {
         ask(cluster, "HSET", "edit:hash", "a\0", "1", "b", "2", HOSTILE, HOSTILE);
         ask(cluster, "RPUSH", "edit:list", "x", "y", "x");
         ask(cluster, "SADD", "edit:set", "old");

@@ -130,7 +130,7 @@ class ConsoleTest {
     }
 
     @Test
-    void aValueIsChangedAfterAQuestion(ClusterUnderTest cluster) throws IOException {
+    void valueIsChangedAfterConfirmation(ClusterUnderTest cluster) throws IOException {
         set(cluster, "greeting", "hello");
         open(cluster);
         awaitText("The cluster is healthy");

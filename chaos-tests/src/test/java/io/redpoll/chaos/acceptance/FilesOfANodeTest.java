@@ -42,7 +42,7 @@ class FilesOfANodeTest {
 
     @Test
     @Rotates
-    void whatWasThereBeforeAMistakeIsBack(LocalServers servers) throws Exception {
+    void dataIsRestoredToAPointInTime(LocalServers servers) throws Exception {
         var node = servers.startNode(TIMED);
         long good;
         try (var wire = new Wire(node)) {

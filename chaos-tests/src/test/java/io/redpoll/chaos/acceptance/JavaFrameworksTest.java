@@ -42,7 +42,7 @@ class JavaFrameworksTest {
     }
 
     @Test
-    void locksOfRedissonExcludeAndMayBeEnteredAgain(LocalServers servers) throws Exception {
+    void locksOfRedissonAreExclusiveAndReentrant(LocalServers servers) throws Exception {
         var redisson = redisson(servers.startNode());
         try {
             var inside = new AtomicInteger();

@@ -71,7 +71,7 @@ class ListeningPortsTest {
                 "--requirepass hush --metrics-port PORT",
                 "--requirepass hush --metrics-port PORT --metrics-bind * --metrics-password hush"
             })
-    void nodeAnswersNoStranger(String options, LocalServers servers) throws Exception {
+    void nodeRefusesUnauthenticatedClients(String options, LocalServers servers) throws Exception {
         int metricsPort = Ports.take();
         var words = options.replace("PORT", "" + metricsPort);
         var command = new ArrayList<String>(words.isEmpty() ? List.of() : List.of(words.split(" ", -1)));
@@ -87,7 +87,7 @@ class ListeningPortsTest {
     /// it.
     @Test
     @Rotates
-    void nodeWithASentinelAnswersNoStranger(LocalServers servers) throws Exception {
+    void nodeWithASentinelRefusesUnauthenticatedClients(LocalServers servers) throws Exception {
         var authority = new TestAuthority(servers.directory(), "authority");
         var own = authority.issue("node");
         var trusted = authority.certificate().toString();
@@ -114,7 +114,7 @@ class ListeningPortsTest {
     }
 
     @Test
-    void sentinelAnswersNoStranger(LocalServers servers) throws Exception {
+    void sentinelRefusesUnauthenticatedClients(LocalServers servers) throws Exception {
         var sentinel = servers.member(ClusterServer.Kind.SENTINEL);
         int metricsPort = Ports.take();
         var file = Files.writeString(servers.home(sentinel).resolve("sentinel.conf"), """

@@ -26,7 +26,7 @@ class ReshardingTest {
 
     /// Whole slots are moved at once.
     @Test
-    void clientsGoOnWhileClusterCliChangesTheCluster() throws Exception {
+    void clientsKeepWorkingWhileClusterCliChangesTheCluster() throws Exception {
         try (var cluster = new LocalProcesses("resharding", 2)) {
             cluster.tolerateStalls();
             cluster.start();

@@ -38,7 +38,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void keepsItsDataThroughAnOrderlyEnd(LocalServers servers) throws Exception {
+    void keepsItsDataAfterACleanShutdown(LocalServers servers) throws Exception {
         var node = servers.startNode("--appendonly", "yes");
         try (var client = RedisClient.create(node.host(), node.port())) {
             assertEquals("OK", client.set("greeting", "hello"));
@@ -61,7 +61,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void keepsWhatWasFsyncedThroughAKill(LocalServers servers) throws Exception {
+    void keepsFsyncedWritesAfterAKill(LocalServers servers) throws Exception {
         var node = servers.startNode("--appendonly", "yes", "--appendfsync", "everysec");
         try (var wire = new Wire(node)) {
             for (int i = 0; i < 1000; i++) {
@@ -88,7 +88,7 @@ class SingleNodeTest {
 
     /// The node saves its data when it shuts down, as Redis does, in which `save` is set by default.
     @Test
-    void keepsWhatItHadWhenItWasAskedToEnd(LocalServers servers) throws Exception {
+    void savesItsDataOnSigterm(LocalServers servers) throws Exception {
         var node = servers.startNode();
         assertEquals("OK", Wire.ask(node, "SET", "k", "v"));
         ends(servers, node);
@@ -97,7 +97,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void takesAConfigurationFileAndWhatFollowsIt(LocalServers servers) throws Exception {
+    void readsAConfigurationFileAndOverridingOptions(LocalServers servers) throws Exception {
         var node = servers.member(Kind.NODE);
         var file = servers.home(node).resolve("redis.conf");
         Files.writeString(file, """
@@ -130,7 +130,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void shutdownEndsIt(LocalServers servers) throws Exception {
+    void shutdownEndsTheProcess(LocalServers servers) throws Exception {
         var node = servers.startNode("--appendonly", "yes");
         assertThrows(IOException.class, () -> Wire.ask(node, "SHUTDOWN"), "no reply, only the end");
         assertEquals(0, servers.server(node).awaitExit(Duration.ofSeconds(10)));

@@ -67,7 +67,7 @@ class SlotImportTest {
     }
 
     @Test
-    void whatIsImpossibleIsRefusedAsInRedis(ClusterUnderTest cluster) throws IOException {
+    void invalidRequestsAreRefusedAsInRedis(ClusterUnderTest cluster) throws IOException {
         var node = owner(cluster);
         var other = cluster.masters().stream()
                 .filter(master -> !master.equals(node))

@@ -33,7 +33,7 @@ class UpAndDownTest {
     private static final int KEYS = 300;
 
     @Test
-    void whatWasFsyncedIsThereAfterAKillOfAllNine(LocalServers servers) throws Exception {
+    void fsyncedWritesSurviveAKillOfAllProcesses(LocalServers servers) throws Exception {
         var directory = servers.directory().resolve("data");
         int port = Ports.take(9);
         try {

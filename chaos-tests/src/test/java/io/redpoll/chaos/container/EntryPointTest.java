@@ -51,7 +51,7 @@ class EntryPointTest {
     /// Each case runs with stubs that only print how they were started.
     @ParameterizedTest
     @ValueSource(strings = {"0:0", "999:999", "12345:0"})
-    void startsWhatTheWordsName(String user) throws IOException {
+    void argumentsSelectTheProgram(String user) throws IOException {
         writeStubs();
         var cases = new ArrayList<>(CASES);
         cases.add(OTHER);

@@ -17,7 +17,7 @@ class ImageTest {
     private static final long MB = 1_000_000;
 
     @Test
-    void isSmallAndSaysWhatItIs() {
+    void isSmallAndLabelled() {
         long bytes = Long.parseLong(inspect(".Size"));
         assertTrue(bytes < 300 * MB, bytes / MB + " MB");
         assertEquals("1.2.3 abc", inspect("""

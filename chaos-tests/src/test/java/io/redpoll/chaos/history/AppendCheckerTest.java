@@ -29,7 +29,7 @@ class AppendCheckerTest {
     }
 
     @Test
-    void whatMayBeMissingMayBeThere() {
+    void unacknowledgedElementsMayBePresentOrMissing() {
         assertEquals(new AppendChecker.Verdict(List.of(), 0), verdict("1", "2", "3", "5"));
         assertEquals(new AppendChecker.Verdict(List.of(), 0), verdict("1", "2", "5"));
         assertEquals(new AppendChecker.Verdict(List.of(), 1), verdict("1", "3", "5"));
@@ -42,7 +42,7 @@ class AppendCheckerTest {
     }
 
     @Test
-    void aTestSaysWhatElseMustNotBeMissing() {
+    void callerCanRequireFurtherElements() {
         assertEquals(
                 List.of("a has lost 2, which was acknowledged"),
                 AppendChecker.check(history, Map.of("a", List.of("1", "5")), append -> false)
@@ -55,7 +55,7 @@ class AppendCheckerTest {
     }
 
     @Test
-    void noElementIsThereTwice() {
+    void duplicateElementIsFound() {
         violates("a holds 2 twice", "1", "2", "2", "5");
         violates("a holds 1 twice", "1", "2", "5", "1");
     }
@@ -66,7 +66,7 @@ class AppendCheckerTest {
     }
 
     @Test
-    void nothingComesFromNowhere() {
+    void elementThatWasNeverWrittenIsFound() {
         violates("a holds 9, which nobody appended", "1", "9", "5");
         violates("a holds 4, which was refused", "1", "4", "5");
     }
@@ -80,7 +80,7 @@ class AppendCheckerTest {
     }
 
     @Test
-    void listsAreJudgedApart() {
+    void listsAreCheckedSeparately() {
         history.add("b", "1", Outcome.REPLICATED);
         assertEquals(
                 List.of("b has lost 1, which was replicated"),

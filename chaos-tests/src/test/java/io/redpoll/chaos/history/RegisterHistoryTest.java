@@ -61,7 +61,7 @@ class RegisterHistoryTest {
     }
 
     @Test
-    void refusedOperationsSayNothing() {
+    void refusedOperationsAreIgnored() {
         write("1");
         history.write("k", "2").withdrawn();
         read("1");

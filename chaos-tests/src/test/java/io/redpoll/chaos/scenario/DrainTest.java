@@ -46,7 +46,7 @@ class DrainTest {
     }
 
     @Test
-    void masterThatRunsTheLeaderHandsOverBothRoles() throws Exception {
+    void masterThatRunsTheRaftLeaderHandsOverBothRoles() throws Exception {
         try (var servers = new LocalServers("drain")) {
             var create = new ArrayList<>(List.of("create", "--replicas", "2", "--yes"));
             for (int i = 0; i < 3; i++) {

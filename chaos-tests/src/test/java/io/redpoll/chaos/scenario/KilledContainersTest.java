@@ -55,7 +55,7 @@ class KilledContainersTest {
     /// yet may be missing, too.
     @ParameterizedTest
     @MethodSource("fsyncPolicies")
-    void whatWasOnDiskIsThere(String appendfsync) throws Exception {
+    void writesOnDiskSurviveAKill(String appendfsync) throws Exception {
         try (var cluster = new ContainerCluster("--appendfsync", appendfsync)) {
             cluster.start();
             killAndCheck(cluster, appendfsync);

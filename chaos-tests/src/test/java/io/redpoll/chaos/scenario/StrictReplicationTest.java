@@ -63,7 +63,7 @@ class StrictReplicationTest {
 
     @ParameterizedTest
     @MethodSource("readModes")
-    void nothingThatAClientWasToldIsEverUndone(String reads) throws Exception {
+    void acknowledgedResultsAreNeverUndone(String reads) throws Exception {
         System.out.println("strict-reads " + reads);
         var hosts = new Machines();
         // With a small limit, faults also hit rewrites of the append-only file.

@@ -68,7 +68,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void writesAreAcknowledgedBeforeTheyAreForced() {
+    void writesAreAcknowledgedBeforeFsync() {
         assertFound(1, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
@@ -78,7 +78,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void promisesAreNotForced() {
+    void promisesAreNotFsynced() {
         assertFound(896, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
@@ -116,7 +116,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void electionsHearTooFewNodes() {
+    void electionsWaitForTooFewNodes() {
         assertFound(37, new Interference() {
             @Override
             Shard electing(Shard stored) {
