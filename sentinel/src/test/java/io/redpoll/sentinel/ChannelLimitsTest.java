@@ -101,7 +101,7 @@ class ChannelLimitsTest {
     }
 
     @Test
-    void littleOfAnotherGroupIsKept() {
+    void replyOfAnotherGroupIsTrimmedOrRefused() {
         var own = state();
         var reply = GroupReply.newBuilder()
                 .addAllMonitored(Collections.nCopies(1_000, own.snapshot().getMonitored(0)));

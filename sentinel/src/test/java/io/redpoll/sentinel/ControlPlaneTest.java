@@ -58,7 +58,7 @@ class ControlPlaneTest {
     }
 
     @Test
-    void clusterSurvivesTheDeathOfAMasterAndOfTheLeadingSentinel() throws Exception {
+    void clusterSurvivesTheLossOfAMasterAndTheRaftLeader() throws Exception {
         var nodes = sentinels.createCluster();
         for (int i = 0; i < 2; i++) {
             var master = nodes.get(i);
@@ -90,7 +90,7 @@ class ControlPlaneTest {
     }
 
     @Test
-    void crashedMasterIsReplacedHoweverLongSilenceMayLast() throws Exception {
+    void crashedMasterIsReplacedDespiteALongTimeout() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leader", nodes.get(0)::leads);
         nodes.get(0).write(100);
@@ -107,7 +107,7 @@ class ControlPlaneTest {
 
     /// The leader keeps running here, so no timeout can cause the election.
     @Test
-    void followerStartsAnElectionWithoutATimeout() throws Exception {
+    void raftFollowerStartsAnElectionWithoutATimeout() throws Exception {
         int leading = sentinels.leading();
         var follower = sentinels.get((leading + 1) % 3).group();
         long term = follower.term();
@@ -175,7 +175,7 @@ class ControlPlaneTest {
     }
 
     @Test
-    void removedSentinelForgetsTheCallsThatItEnds() throws Exception {
+    void removedSentinelForgetsTheNodesWhoseCallsItEnds() throws Exception {
         sentinels.createCluster();
         var control = sentinels.get(0).control();
         watch(Announcement.newBuilder().setNode(NodeEntry.newBuilder().setId("e".repeat(40))));
@@ -292,7 +292,7 @@ class ControlPlaneTest {
     }
 
     @Test
-    void handOverMovesTheLeadershipAtOnce() throws Exception {
+    void handOverChangesTheMasterAtOnce() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leader", nodes.get(0)::leads);
         Await.until(
@@ -323,7 +323,7 @@ class ControlPlaneTest {
     /// A request can be sent to any sentinel, whichever leads the group.
     @Test
     @Rotates
-    void handOverFindsTheLeaderOfTheGroup() throws Exception {
+    void handOverIsForwardedToTheRaftLeader() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leader", nodes.get(0)::leads);
         nodes.get(2).copy(nodes.get(0));
@@ -366,7 +366,7 @@ class ControlPlaneTest {
 
     /// The master's machine is lost, and the replica has restarted from an old snapshot.
     @Test
-    void operatorForcesANodeToLeadThatTheSentinelsDoNotElect() throws Exception {
+    void operatorCanForceThePromotionOfAnIneligibleNode() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leaders", () -> nodes.get(0).leads() && nodes.get(1).leads());
         var master = nodes.get(0);
@@ -399,7 +399,7 @@ class ControlPlaneTest {
 
     /// When an operator removes the lost master from the cluster, the shard does not wait for it any more.
     @Test
-    void shardGoesOnWithoutAForgottenMaster() throws Exception {
+    void shardContinuesAfterItsMasterIsForgotten() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leader", nodes.get(0)::leads);
         Await.until(

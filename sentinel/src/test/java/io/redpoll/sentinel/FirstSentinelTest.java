@@ -63,7 +63,7 @@ class FirstSentinelTest {
     }
 
     @Test
-    void concurrentMeetingsOfOneNodeMakeOneCluster(@TempDir Path directory) throws Exception {
+    void concurrentMeetCommandsForOneNodeCreateOneCluster(@TempDir Path directory) throws Exception {
         try (var all = new Deployment(directory)) {
             int first = all.node(" --cluster-enabled yes");
             int second = all.node(" --cluster-enabled yes");

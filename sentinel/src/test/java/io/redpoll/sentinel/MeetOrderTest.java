@@ -29,7 +29,7 @@ class MeetOrderTest {
     private static final String MEET = "CLUSTER MEET 127.0.0.1 ";
 
     @Test
-    void ringOfConcurrentMeetingsMakesOneCluster(@TempDir Path directory) throws Exception {
+    void ringOfConcurrentMeetCommandsCreatesOneCluster(@TempDir Path directory) throws Exception {
         try (var all = new Deployment(directory)) {
             var nodes = List.of(all.node(OPTIONS), all.node(OPTIONS), all.node(OPTIONS));
             try (var first = new RespClient(nodes.get(0));

@@ -86,7 +86,7 @@ class MonitoredMasterTest {
     }
 
     @Test
-    void plainMasterIsExploredAndReplaced() throws Exception {
+    void standaloneMasterIsDiscoveredAndReplaced() throws Exception {
         monitorMasterWithReplica();
         Await.until("the master needs a lease", () -> master.terms.getSuccessorsCount() == 1);
         assertEquals(0, replica.terms.getDurationMs(), "a Redis Sentinel might promote it");
@@ -280,7 +280,7 @@ class MonitoredMasterTest {
 
     @Test
     @Needs(TIME)
-    void replicaWithoutALinkDoesNotKeepAFormerMasterLeading() throws Exception {
+    void replicaWithoutALinkDoesNotKeepAFormerMasterActive() throws Exception {
         var unlinked = sentinels.node(3, replicaPort + 1);
         unlinked.configure(0, true);
         unlinked.failToLink();

@@ -55,7 +55,7 @@ class PackageDependenciesTest {
     }
 
     @Test
-    void whatIsAgreedOnKnowsNoNetwork() {
+    void replicatedStateDoesNotDependOnNetworkCode() {
         noClasses()
                 .that()
                 .resideInAPackage("io.redpoll.sentinel.state")

@@ -73,7 +73,7 @@ class SentinelClientsTest {
     }
 
     @Test
-    void valkeysNamesWork() throws Exception {
+    void valkeyCommandNamesAreAccepted() throws Exception {
         try (var valkey = new RespClient(PORT)) {
             assertEquals("[$127.0.0.1, $" + MASTER + "]", valkey.ask("SENTINEL GET-PRIMARY-ADDR-BY-NAME mymaster"));
             assertEquals(valkey.ask("SENTINEL MASTER other"), valkey.ask("SENTINEL PRIMARY other"));
@@ -84,7 +84,7 @@ class SentinelClientsTest {
     }
 
     @Test
-    void whatTheSentinelKnowsOfNodesIsShown() throws Exception {
+    void sentinelCommandsShowTheStateOfNodes() throws Exception {
         try (var peer = new RespClient(PORT)) {
             var known = peer.ask("SENTINEL INFO-CACHE other mymaster");
             assertTrue(known.startsWith("[$mymaster, [[:"), known);
@@ -94,7 +94,7 @@ class SentinelClientsTest {
     }
 
     @Test
-    void clientsFindTheMasterAndHearOfItsSuccessor() throws Exception {
+    void clientsFindTheMasterAndAreNotifiedOfAFailover() throws Exception {
         assertEquals("PONG", client.ping());
         assertEquals(List.of("127.0.0.1", "" + MASTER), client.sentinelGetMasterAddrByName("mymaster"));
         assertNull(client.sentinelGetMasterAddrByName("other"));
@@ -129,7 +129,7 @@ class SentinelClientsTest {
 
     @Test
     @Rotates
-    void replicasDecideWhetherTheyAreShownAndWhetherTheyCanLead() throws Exception {
+    void replicaSettingsControlVisibilityAndPromotion() throws Exception {
         replica.configure(0, true);
         Await.until(
                 "the priority is shown",
@@ -142,7 +142,7 @@ class SentinelClientsTest {
     }
 
     @Test
-    void metricsTellOfTheMaster() throws Exception {
+    void metricsDescribeTheMaster() throws Exception {
         var labels = "{master_address=\"127.0.0.1:" + MASTER + "\",master_name=\"mymaster\"";
         Await.until(
                 "the master leads",
@@ -192,7 +192,7 @@ class SentinelClientsTest {
     }
 
     @Test
-    void operatorsChangeWhatIsMonitored() {
+    void operatorsCanChangeMonitoredMasters() {
         assertEquals("OK", client.sentinelSet("mymaster", Map.of("down-after-milliseconds", "700")));
         assertEquals("700", client.sentinelMaster("mymaster").get("down-after-milliseconds"));
         assertError("ERR No such master with that name", () -> client.sentinelMaster("other"));

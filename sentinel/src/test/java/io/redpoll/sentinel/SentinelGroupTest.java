@@ -49,7 +49,7 @@ class SentinelGroupTest {
     /// must not commit another change together.
     @Test
     @Rotates
-    void sentinelThatLostItsDiskDoesNotVoteBeforeTheGroupTakesItIn() throws Exception {
+    void sentinelThatLostItsDiskDoesNotVoteBeforeItRejoins() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leaders", () -> nodes.get(0).leads() && nodes.get(1).leads());
         sentinels.stop(2);
@@ -139,7 +139,7 @@ class SentinelGroupTest {
 
     @Test
     @Needs(TIME)
-    void sentinelsGoOnAfterAllHaveGotOtherAddresses() throws Exception {
+    void sentinelsContinueAfterAllAddressesChange() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until("first leader", nodes.get(0)::leads);
         Await.until(
@@ -162,7 +162,7 @@ class SentinelGroupTest {
     /// At first, each sentinel reaches a different member than it expects at each address.
     @Test
     @Needs(TIME)
-    void sentinelsGoOnAfterTheyHaveExchangedTheirAddresses() throws Exception {
+    void sentinelsContinueAfterSwappingAddresses() throws Exception {
         sentinels.stopAll();
         var moved = List.of(sentinels.members.get(1), sentinels.members.get(2), sentinels.members.get(0));
         for (int i = 0; i < moved.size(); i++) {

@@ -155,7 +155,7 @@ class SentinelReplacementTest {
 
     /// The election timeout is long, so that a busy machine does not change the leader.
     @Test
-    void leaderHandsOverBeforeItStops() throws Exception {
+    void raftLeaderHandsOverBeforeItStops() throws Exception {
         var ports = all.sentinels(3, monitoring(all.node(""), 2) + " --sentinel election-timeout 5000 6000");
         all.awaitOneGroup();
         all.stop(List.of(Deployment.group(ports.getFirst()).getLeader().getPort()));

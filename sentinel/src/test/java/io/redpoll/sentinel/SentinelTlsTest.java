@@ -50,7 +50,7 @@ class SentinelTlsTest {
     }
 
     @Test
-    void clientsWithACertificateAreToldTheMaster() throws IOException {
+    void clientsWithACertificateGetTheMasterAddress() throws IOException {
         try (var client = new RespClient(socket(authority.client(authority.issue("client"))))) {
             Await.until(
                     "the master is known",

@@ -69,7 +69,7 @@ class SilentMasterTest {
 
     @Test
     @Needs(TIME)
-    void successorLeadsOnlyAfterTheLeasesOfTheMasterHaveExpired() {
+    void successorIsPromotedOnlyAfterTheLeasesOfTheMasterExpire() {
         var promisedAtNs = new AtomicLong();
         replica.beforePromise(() -> promisedAtNs.compareAndSet(0, System.nanoTime()));
         master.suspend();
@@ -165,7 +165,7 @@ class SilentMasterTest {
 
     @Test
     @Needs(TIME)
-    void nobodyPromisesUnlessTheElectionCanSucceed() throws Exception {
+    void noPromisesAreRequestedUnlessTheElectionCanSucceed() throws Exception {
         long epoch = master.epoch();
         awaitSeen(replica, StatusReply::getCaughtUp);
         sentinels
@@ -226,7 +226,7 @@ class SilentMasterTest {
     }
 
     @Test
-    void restartedSentinelReplacesAMasterThatItHasNeverHeard() throws Exception {
+    void restartedSentinelReplacesAMasterThatItHasNeverReached() throws Exception {
         sentinels.stop(0);
         master.kill();
         replica.linkDownMs(TimeUnit.HOURS.toMillis(1));

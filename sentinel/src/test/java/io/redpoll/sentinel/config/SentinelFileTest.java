@@ -25,7 +25,7 @@ class SentinelFileTest {
     Path directory;
 
     @Test
-    void defaults() throws Exception {
+    void emptyConfigurationHasTheDefaults() throws Exception {
         var config = new SentinelFile().read(ConfigSources.read(List.of()));
         assertEquals(26_379, config.port());
         assertEquals(Path.of("").toAbsolutePath(), config.directory());
@@ -87,7 +87,7 @@ class SentinelFileTest {
     }
 
     @Test
-    void withoutAnotherPortTheOneWithTlsIsTheMainOne() throws Exception {
+    void tlsPortIsTheMainPortIfThereIsNoOther() throws Exception {
         assertEquals(26_379, read("port 0\ntls-port 26379\n").mainPort());
         assertEquals(5000, read("port 5000\ntls-port 26379\n").mainPort());
         var tls = read("dir /data\ntls-cert-file server.crt\nsentinel myid x\n").tls();
@@ -109,7 +109,7 @@ class SentinelFileTest {
     }
 
     @Test
-    void whatRedisWroteIntoItsFileIsTaken() throws Exception {
+    void fileRewrittenByRedisSentinelIsAccepted() throws Exception {
         var file = new SentinelFile();
         var config = file.read(lines("""
                 dir "/tmp"
@@ -169,7 +169,7 @@ class SentinelFileTest {
     }
 
     @Test
-    void sentinelAloneOnTheCommandLineIsNoDirective() throws Exception {
+    void sentinelOptionWithoutValueIsIgnored() throws Exception {
         assertEquals(26380, read("", "--sentinel", "--port", "26380").port());
         assertEquals(26380, read("", "--port", "26380", "--sentinel").port());
         assertEquals("host", read("", "--sentinel", "announce-ip", "host").announceHost());

@@ -33,7 +33,7 @@ class SentinelRewriteTest {
     Path directory;
 
     @Test
-    void whatTheEnvironmentSetsIsNotWritten() throws Exception {
+    void settingsFromTheEnvironmentAreNotWritten() throws Exception {
         var written = rewritten(
                 "SENTINEL monitor one 10.0.0.1 6379 2\n",
                 Map.of(
@@ -45,7 +45,7 @@ class SentinelRewriteTest {
     }
 
     @Test
-    void linesStayUntilTheGroupKnowsBetter() throws Exception {
+    void linesAreKeptUntilTheGroupStateReplacesThem() throws Exception {
         var lines = List.of(
                 "SENTINEL  monitor \"one\" 10.0.0.2 6379 2",
                 "sentinel known-replica one 10.0.0.3 6379",

@@ -62,7 +62,7 @@ class SurveyTest {
 
     /// Each request holds its connection until its deadline, so the time shows how many had one at once.
     @Test
-    void allCallersShareTheConnectionsToStrangers() throws IOException {
+    void allCallersShareTheConnectionLimitForNonMembers() throws IOException {
         var server = silentServer();
         int turnCount = 8;
         int deadlineMs = 200;

@@ -23,7 +23,7 @@ class BallotTest {
 
     /// Otherwise writes that exist only on the former master and the other replica would be lost.
     @Test
-    void strictModeChangesHowManyNodesMustBeHeard() {
+    void strictModeChangesHowManyNodesMustAnswer() {
         assertNotNull(Ballot.by("sentinel", shard(1, 0), 2)
                 .count(ONE, Ballot.Candidacy.OPEN)
                 .winner());
@@ -108,7 +108,7 @@ class BallotTest {
     }
 
     @Test
-    void replicaThatBeganAnEpochByItselfDoesNotWinIfTheMasterIsKept() {
+    void selfPromotedReplicaDoesNotWinIfTheMasterIsKept() {
         var ballot = Ballot.by("sentinel", shard(1, 0), 3);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 1, 400));
         assertEquals("a", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
@@ -120,7 +120,7 @@ class BallotTest {
     /// In strict mode, once most nodes follow the promoted replica, the former master cannot have acknowledged any more
     /// writes, but the promoted replica may have.
     @Test
-    void replicaThatBeganAnEpochByItselfWinsIfSoManyFollowItThatTheMasterCannotBeKept() {
+    void selfPromotedReplicaWinsIfItHasTooManyReplicasToKeepTheMaster() {
         var ballot = Ballot.by("sentinel", shard(1, 1), 3);
         var kept = Ballot.Candidacy.withDataUpTo(1);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 2, 7));

@@ -26,7 +26,7 @@ class ChoiceTest {
     }
 
     @Test
-    void presentMasterWinsAmongEquals() {
+    void currentMasterWinsATie() {
         assertEquals("m", choose(reply("a", 3, 100), reply("m", 3, 100), reply("z", 3, 100)));
     }
 
@@ -51,7 +51,7 @@ class ChoiceTest {
     }
 
     @Test
-    void replicaWithPriorityZeroLeadsIfTheMasterIsBackWithoutItsData() {
+    void replicaWithPriorityZeroWinsIfTheMasterIsBackWithoutItsData() {
         var master = reply("m", 0, 0).toBuilder().setCaughtUp(false).build();
         assertEquals("a", choose(master, prioritized("a", 900, 0)));
         assertEquals("b", choose(master, prioritized("a", 900, 0), reply("b", 3, 100)));
@@ -74,7 +74,7 @@ class ChoiceTest {
     }
 
     @Test
-    void nodeThatHasNotCaughtUpNeverLeads() {
+    void nodeThatHasNotCaughtUpNeverWins() {
         var half = reply("b", 3, 900).toBuilder().setCaughtUp(false).build();
         assertEquals("a", choose(reply("a", 3, 100), half));
         assertTrue(MasterSelection.among(List.of(half), LED).isEmpty());
@@ -90,7 +90,7 @@ class ChoiceTest {
     }
 
     @Test
-    void nodeWithAnOldFileLeadsOnlyIfItHasMoreThanTheOthers() {
+    void nodeWithAnOldFileWinsOnlyIfItHasMoreDataThanTheOthers() {
         var master = fromFile("m", 500, 1);
 
         assertEquals("m", choose(master, reply("a", 3, 100)));
@@ -100,13 +100,13 @@ class ChoiceTest {
     }
 
     @Test
-    void nodeThatRefusedNeverLeads() {
+    void nodeThatRefusedNeverWins() {
         var refused = reply("b", 3, 900).toBuilder().setGranted(false).build();
         assertEquals("a", choose(reply("a", 3, 100), refused));
     }
 
     @Test
-    void emptyShardIsLedByTheMasterOfTheMapAndByNobodyElse() {
+    void onlyTheMasterInTheMapWinsInAnEmptyShard() {
         var empty = reply("m", 0, 0).toBuilder().setCaughtUp(false).build();
         var other = reply("a", 0, 0).toBuilder().setCaughtUp(false).build();
         assertEquals(
@@ -117,7 +117,7 @@ class ChoiceTest {
     }
 
     @Test
-    void whereAllHavePromisedAndNoneHasCaughtUpNobodyIsWaitedFor() {
+    void bestNodeWinsIfAllHavePromisedAndNoneHasCaughtUp() {
         var replies = Stream.of(reply("m", 0, 0), reply("a", 2, 50), reply("b", 2, 40))
                 .map(reply -> reply.toBuilder().setCaughtUp(false).build())
                 .toList();
@@ -126,7 +126,7 @@ class ChoiceTest {
     }
 
     @Test
-    void emptyNodeDoesNotLeadIfAnotherHasKeys() {
+    void emptyNodeDoesNotWinIfAnotherHasKeys() {
         var loaded = reply("b", 0, 0).toBuilder().setCaughtUp(false).setKeys(7).build();
         var empty = reply("m", 2, 90).toBuilder().setCaughtUp(false).build();
         var electorate = new MasterSelection.Electorate(2, 1, "m", true, true);
@@ -138,7 +138,7 @@ class ChoiceTest {
     }
 
     @Test
-    void emptyNodeLeadsIfItsFileIsKnownToBeNewer() {
+    void emptyNodeWinsIfItsFileIsKnownToBeNewer() {
         var electorate = new MasterSelection.Electorate(2, 1, "m", true, true);
         var empty = fromFile("m", 500, 0);
         var older = fromFile("b", 100, 7);

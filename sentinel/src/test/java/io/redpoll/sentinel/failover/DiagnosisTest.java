@@ -20,7 +20,7 @@ class DiagnosisTest {
     private static final Verdict OBJECTIVELY_DOWN = new Verdict(null, true, true);
 
     @Test
-    void masterThatLeadsInItsEpochIsWell() {
+    void masterThatIsActiveInItsEpochIsHealthy() {
         assertEquals(Diagnosis.WELL, diagnose(5, leads(5), follows(5)));
         assertEquals(Diagnosis.WELL, diagnose(5, leads(5), Verdict.UNKNOWN));
     }
@@ -84,24 +84,24 @@ class DiagnosisTest {
     }
 
     @Test
-    void masterThatOnlyThisSentinelMissesIsNotReplaced() {
+    void onlySubjectivelyDownMasterIsNotReplaced() {
         assertEquals(Diagnosis.UNCLEAR, diagnose(5, DOWN, follows(5)));
     }
 
     @Test
-    void masterThatAnswersWithoutLeadingIsElectedAgainWhenAllAreHeard() {
+    void inactiveMasterIsElectedAgainWhenAllNodesAnswer() {
         assertEquals(Diagnosis.ELECT, diagnose(5, follows(5), follows(5)));
         assertEquals(Diagnosis.ELECT, diagnose(5, follows(5), DOWN));
         assertEquals(Diagnosis.UNCLEAR, diagnose(5, follows(5), Verdict.UNKNOWN));
     }
 
     @Test
-    void leadershipOfAnOlderEpochIsNone() {
+    void masterOfAnOlderEpochCountsAsInactive() {
         assertEquals(Diagnosis.ELECT, diagnose(6, leads(5), follows(5)));
     }
 
     @Test
-    void replicaThatLeadsInANewerEpochCallsForAnElection() {
+    void replicaThatIsMasterOfANewerEpochCausesAnElection() {
         assertEquals(Diagnosis.ELECT, diagnose(5, leads(5), leads(6)));
         assertEquals(Diagnosis.WELL, diagnose(5, leads(5), leads(4)));
     }
@@ -109,7 +109,7 @@ class DiagnosisTest {
     /// In a cluster only sentinels begin epochs, so the replica is the newer master. A monitored node may have
     /// begun one because of REPLICAOF NO ONE.
     @Test
-    void monitoredMasterIsKeptIfAReplicaLeadsInANewerEpoch() {
+    void monitoredMasterIsKeptIfAReplicaIsMasterOfANewerEpoch() {
         assertEquals(Diagnosis.KEEP_MASTER, diagnose(true, 5, leads(5), leads(6)));
         assertEquals(Diagnosis.ELECT, diagnose(true, 5, follows(5), leads(6)));
     }

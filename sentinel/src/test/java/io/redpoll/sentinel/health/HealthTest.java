@@ -221,7 +221,7 @@ class HealthTest {
     }
 
     @Test
-    void nodeIsDownOnlyHereWhileAMajorityReachesIt() {
+    void nodeIsOnlySubjectivelyDownWhileAMajorityReachesIt() {
         network.unreachable.add("n1");
         pass(10_000);
         assertEquals(Optional.empty(), health.downOnlyHere(), "one of two is no majority");
@@ -301,7 +301,7 @@ class HealthTest {
     }
 
     @Test
-    void shortRefusalIsNoCrash() {
+    void brieflyRefusedConnectionIsNotACrash() {
         for (int i = 0; i < 20; i++) {
             network.kill("n1");
             pass(40);
@@ -355,7 +355,7 @@ class HealthTest {
 
     /// The ODOWN state must not flap, because each change creates a new cluster map for every node.
     @Test
-    void whatStaysDownStaysObjectivelyDown() {
+    void nodeStaysObjectivelyDownIfOtherSentinelsReplySlowly() {
         network.silent.add("n1");
         network.downForOther.add("n1");
         msUntil(() -> health.objectivelyDown().contains("n1"));
@@ -370,7 +370,7 @@ class HealthTest {
     }
 
     @Test
-    void shortPauseOfANodeIsNotHeldAgainstIt() {
+    void shortPauseDoesNotMarkANodeDown() {
         for (int i = 0; i < 20; i++) {
             network.silent.add("n1");
             pass(700);
@@ -393,7 +393,7 @@ class HealthTest {
     }
 
     @Test
-    void suspendedSentinelJudgesNobodyByThat() {
+    void suspensionOfTheSentinelMarksNoNodeDown() {
         pass(100);
         nowNs += 3_600_000 * MS;
         pass(1);
@@ -402,7 +402,7 @@ class HealthTest {
 
     /// The first replies are read before the event loop runs.
     @Test
-    void afterASuspensionSilenceCountsAsBefore() {
+    void timeoutAppliesAgainAfterASuspension() {
         network.silent.add("n1");
         pass(600);
         nowNs += 3_600_000 * MS;
@@ -477,7 +477,7 @@ class HealthTest {
     }
 
     @Test
-    void quietTimesNeedFewQuestions() {
+    void healthyNodesGetFewRequests() {
         long before = network.questions;
         pass(10_000);
         long asked = network.questions - before;

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ReplicationInfoTest {
     @Test
-    void hashFollowsOnlyTheAddresses() {
+    void hashDependsOnlyOnReplicaAddresses() {
         int hash = new ReplicationInfo("slave0:ip=a,port=1,offset=5\r\n").replicasHash();
 
         assertEquals(hash, new ReplicationInfo("slave0:ip=a,port=1,offset=6\r\n").replicasHash());

@@ -164,7 +164,7 @@ class ControlGroupTest {
     }
 
     @Test
-    void addressesOfStrangersAreForgotten() {
+    void addressesOfNonMembersAreForgotten() {
         var transport = new RaftTransport(
                 _ -> {
                     throw new AssertionError();
@@ -230,7 +230,7 @@ class ControlGroupTest {
 
     @Test
     @Needs(TIME)
-    void proposalWithoutAMajorityFailsInPlainWords() throws Exception {
+    void proposalWithoutAMajorityFailsWithAClearMessage() throws Exception {
         var down = new HostAndPort("127.0.0.1", Ports.take());
         try (var member = new TestMember(directory, SELF, List.of(SELF, down))) {
             var failure = assertThrows(IOException.class, member.group::catchUp);

@@ -52,7 +52,7 @@ class LoadHistoryTest {
 
     /// After a restart, a node counts from zero.
     @Test
-    void aNewCountBeginsWithoutAJump() {
+    void counterResetDoesNotChangeTheAverage() {
         look(500_000, true);
         double before = look(500_000, true);
         measuredUs = 0;
@@ -64,7 +64,7 @@ class LoadHistoryTest {
 
     /// Receiving slots uses processor time that is not caused by clients.
     @Test
-    void whatMovingSlotsCostDoesNotCount() {
+    void costOfSlotMigrationIsNotCounted() {
         look(0, true);
         assertEquals(0, look(900_000, false), FULL);
         assertEquals(0, look(900_000, true), FULL);

@@ -158,7 +158,7 @@ class RebalancePolicyTest {
     }
 
     @Test
-    void aShardThatSomebodyEmptiesStaysEmpty() {
+    void shardEmptiedByTheOperatorStaysEmpty() {
         split(3);
         run(1);
         slots.get(0).or(slots.get(2));

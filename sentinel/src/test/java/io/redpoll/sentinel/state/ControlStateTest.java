@@ -120,7 +120,7 @@ class ControlStateTest {
     }
 
     @Test
-    void whatANewerVersionAsksForIsNotIgnored() {
+    void unknownChangesOfANewerVersionAreNotIgnored() {
         var newer = UnknownFieldSet.newBuilder()
                 .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build();
@@ -135,7 +135,7 @@ class ControlStateTest {
     }
 
     @Test
-    void whatANewerVersionKnowsOfANodeIsKept() throws Exception {
+    void unknownFieldsOfANodeAreKept() throws Exception {
         create();
         var newer = UnknownFieldSet.newBuilder()
                 .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
@@ -156,7 +156,7 @@ class ControlStateTest {
     }
 
     @Test
-    void ofTwoChangesOfUsersOneIsRefused() {
+    void oneOfTwoConcurrentUserChangesIsRefused() {
         var change = ChangeUsers.newBuilder().addUsers("default on nopass ~* &* +@all");
         refuse("there is no cluster yet", proposal().setUsers(change));
         create();
@@ -186,7 +186,7 @@ class ControlStateTest {
 
     /// The announcement of a node that does not know its own address yet must not remove the address in the map.
     @Test
-    void aNodeCannotMoveToNowhere() {
+    void addressChangeWithoutAHostIsRefused() {
         create();
         var known = state.map().getNodes(0);
         refuse(
@@ -199,7 +199,7 @@ class ControlStateTest {
     }
 
     @Test
-    void ofTwoCoordinatorsOneIsRefused() {
+    void oneOfTwoConcurrentCoordinatorsIsRefused() {
         create();
         accept(appoint("shard-1", 1, 1, 0));
         accept(appoint("shard-1", 2, 3, 1));
@@ -210,7 +210,7 @@ class ControlStateTest {
     }
 
     @Test
-    void strangerIsNotAppointed() {
+    void nodeOutsideTheShardIsNotAppointed() {
         create();
         refuse("node " + id(2) + " is not of shard-1", appoint("shard-1", 1, 2, 0));
     }
@@ -318,7 +318,7 @@ class ControlStateTest {
     }
 
     @Test
-    void fileThatSaysTheSameAgainDoesNotUndoWhatWasSetMeanwhile() {
+    void unchangedFileDoesNotUndoLaterSettings() {
         accept(configure(true, 1_000));
         accept(configure(false, 700));
         accept(configure(true, 1_000));
@@ -366,7 +366,7 @@ class ControlStateTest {
     }
 
     @Test
-    void plainMasterIsKnownByAddressUntilItHasAnswered() {
+    void standaloneMasterIsKnownByAddressUntilItHasAnswered() {
         accept(ControlEntry.newBuilder().setMonitor(monitor("mymaster", 6379)));
         assertEquals("", shard().master().getId());
         accept(learn("mymaster", 7, 6379));
@@ -394,7 +394,7 @@ class ControlStateTest {
     }
 
     @Test
-    void nameThatKnowsMoreReplicasDecidesForItsAlias() {
+    void nameWithMoreKnownReplicasIsTheAliasTarget() {
         monitorNode("alias", 7, 6379);
         monitorNode("mymaster", 7, 6379);
         accept(learn("mymaster", 8, 6380));

@@ -71,7 +71,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() {
+    void invalidMovesAreRefused() {
         refuse("I'm not the owner of hash slot 100", move(2, 1));
         refuse("Target node is myself", move(1, 1));
         refuse("Target node is not a master", move(1, 4));
@@ -80,7 +80,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void theSlotGoesWhenItsOwnerFoundItEmpty() {
+    void slotChangesOwnerWhenTheSourceReportsItEmpty() {
         accept(move(1, 2));
         accept(own(2));
         assertEquals("0-99 101-8191", SlotRanges.text(shard(0).getSlotsList()));
@@ -109,7 +109,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void aSlotThatNobodyServesIsTakenAtOnce() {
+    void unassignedSlotIsTakenAtOnce() {
         accept(Proposal.newBuilder()
                 .setAssign(AssignSlots.newBuilder()
                         .setNodeId(id(1))
@@ -130,14 +130,14 @@ class SlotChangeTest {
     }
 
     @Test
-    void aMoveEndsWithItsTarget() {
+    void moveEndsWhenItsTargetIsRemoved() {
         accept(move(1, 3));
         accept(Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(id(3))));
         assertEquals(0, state.map().getMovesCount());
     }
 
     @Test
-    void aMoveEndsWithItsSlot() {
+    void moveEndsWhenItsSlotIsRemoved() {
         accept(move(1, 3));
         accept(Proposal.newBuilder()
                 .setAssign(AssignSlots.newBuilder()
@@ -173,7 +173,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void aTransferThatIsGivenUpLeavesCopiesAtItsTarget() {
+    void cancelledTransferLeavesCopiesAtItsTarget() {
         accept(begin(2, range(0, 99)));
         var late = commit(shard(0).getEpoch(), shard(1).getEpoch());
         accept(begin(3, range(50, 149)));
@@ -188,7 +188,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void onlySlotsThatStandStillAreTransferred() {
+    void transferOfForeignOrMovingSlotsIsRefused() {
         refuse("I'm not the owner of hash slot 8192", begin(2, range(8000, 8200)));
         refuse("Target node is myself", begin(1, range(0, 1)));
         refuse("Invalid or out of range slot", begin(2, range(5, 16_384)));
@@ -199,7 +199,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void aTransferEndsWithItsTarget() {
+    void transferEndsWhenItsTargetIsRemoved() {
         accept(begin(3, range(0, 99)));
         accept(Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(id(3))));
         assertEquals(0, state.map().getTransfersCount());

@@ -196,7 +196,7 @@ class VoterChangeTest {
     }
 
     @Test
-    void masterThatObeysAnotherRequestGetsAHigherVersion() {
+    void masterWithAConflictingVotersVersionGetsAHigherOne() {
         accept(forget(2));
         accept(shard().report(reply(1, 1, 3)
                 .setVotersVersion(70)
