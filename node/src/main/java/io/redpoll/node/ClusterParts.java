@@ -10,6 +10,7 @@ import io.redpoll.node.cluster.SentinelHosting;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotCommands;
 import io.redpoll.node.cluster.SlotOwnership;
+import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.cluster.TopologyCommands;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.ClusterConfig;
@@ -79,7 +80,7 @@ final class ClusterParts implements AutoCloseable {
         this.dispatch = dispatch;
         control = new ControlLink(state, announced, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
         var sentinels = new SentinelHosting(control, directory, server, peers, tls, MonotonicClock.SYSTEM, mapThread);
-        dispatch.keyspace().retain(slot -> state.slots().isArrivingAtOnce(slot));
+        dispatch.keyspace().retain(slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
         oldCopies = new StaleKeyCleaner(dispatch);
         slotReceiver = new SlotReceiver(dispatch, oldCopies, control::takeNow, member::isSafe);
         formerSlots = new ReturningSlotGuard(state, peers, dispatch.keyspace(), slotReceiver::deleteCopies);

@@ -11,6 +11,7 @@ import io.redpoll.node.cluster.ClusterSection;
 import io.redpoll.node.cluster.ClusterText;
 import io.redpoll.node.cluster.NodeAnnouncement;
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.ClusterConfig;
@@ -372,8 +373,8 @@ public final class Node implements AutoCloseable {
         families.addAll(List.of(
                 new ClusterScanCommands(
                         state::isClusterEnabled,
-                        slot -> state.slots().isServed(slot) && !state.slots().isFrozen(slot),
-                        slot -> state.slots().isArrivingAtOnce(slot)),
+                        slot -> state.slots().isServed(slot),
+                        slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY),
                 new TransactionCommands(),
                 new PubSubCommands(channels, cluster == null ? replicaBroadcast : cluster.bus()),
                 new TrackingCommands(tracking, sessions),
@@ -418,7 +419,9 @@ public final class Node implements AutoCloseable {
             blockingTasks.add(cluster.oldCopies()::tick);
             cluster.control().onMap(member::mapChanged);
             cluster.control().onMap(map -> dispatch.redirectWaiting());
-            cluster.control().onMap(map -> channels.endElsewhere(slot -> map.isOwnShard(slot) || map.isArriving(slot)));
+            cluster.control()
+                    .onMap(map -> channels.endElsewhere(
+                            slot -> map.isOwnShard(slot) || map.stateOf(slot).isImporting()));
             cluster.control().onMap(map -> cluster.bus().mapChanged());
         }
         dispatch.commands(table(families, config));

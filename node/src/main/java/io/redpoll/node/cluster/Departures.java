@@ -33,7 +33,7 @@ final class Departures {
 
     void note(SlotMap before, SlotMap now) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (before.isOwnShard(slot) && before.isMoving(slot) && now.isMovedAway(slot)) {
+            if (before.stateOf(slot) == SlotState.MIGRATING && now.stateOf(slot) == SlotState.MOVED_AWAY) {
                 times().set(slot, System.nanoTime() | 1);
             }
         }

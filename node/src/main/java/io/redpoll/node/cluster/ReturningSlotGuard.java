@@ -50,7 +50,7 @@ public final class ReturningSlotGuard {
     String deleteCopies(int slot, String target) {
         var slots = state.slots();
         if (target.equals(slots.self())) {
-            return slots.isMovedAway(slot) ? deleteHere.apply(slot) : null;
+            return slots.stateOf(slot) == SlotState.MOVED_AWAY ? deleteHere.apply(slot) : null;
         }
         var shard = slots.shardOfNode(target);
         var master = slots.node(target);
@@ -86,7 +86,9 @@ public final class ReturningSlotGuard {
     /// Whether this node has keys in a slot that are neither old copies nor copies from an unfinished atomic migration.
     boolean hasCurrentKeys(int slot) {
         var slots = state.slots();
-        return !slots.isMovedAway(slot) && !slots.isArrivingAtOnce(slot) && keyspace.size(DATABASE, slot) > 0;
+        return slots.stateOf(slot) != SlotState.MOVED_AWAY
+                && slots.stateOf(slot) != SlotState.IMPORTING_ATOMICALLY
+                && keyspace.size(DATABASE, slot) > 0;
     }
 
     /// Deletes all old copies that this node has.
@@ -95,7 +97,7 @@ public final class ReturningSlotGuard {
     /// @return null if the node is empty now, otherwise an error message
     public @Nullable String deleteAllHere(String otherKeys) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (state.slots().isMovedAway(slot) && keyspace.size(DATABASE, slot) > 0) {
+            if (state.slots().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.size(DATABASE, slot) > 0) {
                 var failure = deleteHere.apply(slot);
                 if (failure != null) {
                     return failure;

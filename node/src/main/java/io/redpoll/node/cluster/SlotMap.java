@@ -16,15 +16,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Who serves which slot, as of one version of the cluster map. Immutable: a new map replaces it whole.
+@SuppressWarnings("EnumOrdinal") // an index of STATES
 public final class SlotMap {
-    /// The state of a slot from the view of this node's shard: the bits of an entry in [#places].
-    private static final byte OWN = 1;
+    private static final SlotState[] STATES = SlotState.values();
 
-    private static final byte LEAVING = 1 << 1;
-    private static final byte ARRIVING = 1 << 2;
-    private static final byte MOVED_AWAY = 1 << 3;
-    private static final byte ARRIVING_AT_ONCE = 1 << 4;
-    private static final byte FROZEN = 1 << 5;
+    /// An entry of [#states] is the ordinal of a [SlotState], plus this bit if the slot is frozen.
+    private static final byte FROZEN = 1 << 6;
+
+    private static final byte SETTLED = (byte) SlotState.OWNED.ordinal();
 
     private static final AtomicLong SERIALS = new AtomicLong();
 
@@ -35,7 +34,7 @@ public final class SlotMap {
     private final Map<String, ShardEntry> shardOfId = new HashMap<>();
     private final Map<String, ShardEntry> shardOfNode = new HashMap<>();
     private final @Nullable ShardEntry[] shardOfSlot = new ShardEntry[HashSlot.COUNT];
-    private final byte[] places = new byte[HashSlot.COUNT];
+    private final byte[] states = new byte[HashSlot.COUNT];
     private final List<SlotRange> movedAway;
     private final boolean master;
     private final boolean replica;
@@ -75,34 +74,47 @@ public final class SlotMap {
         var own = shardOfNode.get(self);
         master = own != null && own.getMaster().equals(self);
         replica = own != null && !master;
+        movedAway = own != null ? own.getMovedAwayList() : before != null ? before.movedAway : List.of();
+        Arrays.fill(states, (byte) SlotState.FOREIGN.ordinal());
+        set(movedAway, SlotState.MOVED_AWAY);
         if (own != null) {
-            mark(own.getSlotsList(), OWN);
-            for (var move : map.getMovesList()) {
-                places[move.getSlot()] |= move.getSource().equals(own.getId()) ? LEAVING : 0;
-                places[move.getSlot()] |= move.getTarget().equals(own.getId()) ? ARRIVING : 0;
-            }
-            for (var transfer : map.getTransfersList()) {
-                if (transfer.getTarget().equals(own.getId())) {
-                    mark(transfer.getSlotsList(), ARRIVING_AT_ONCE);
-                }
+            setStatesOf(own);
+        }
+        slotsOf(frozen).forEach(slot -> states[slot] |= FROZEN);
+    }
+
+    /// The sentinels never give a slot two of these states, except that a migrating slot is also owned.
+    private void setStatesOf(ShardEntry own) {
+        set(own.getSlotsList(), SlotState.OWNED);
+        for (var move : map.getMovesList()) {
+            if (move.getSource().equals(own.getId())) {
+                set(move.getSlot(), SlotState.MIGRATING);
+            } else if (move.getTarget().equals(own.getId())) {
+                set(move.getSlot(), SlotState.IMPORTING);
             }
         }
-        mark(frozen, FROZEN);
-        movedAway = own != null ? own.getMovedAwayList() : before != null ? before.movedAway : List.of();
-        mark(movedAway, MOVED_AWAY);
+        for (var transfer : map.getTransfersList()) {
+            if (transfer.getTarget().equals(own.getId())) {
+                set(transfer.getSlotsList(), SlotState.IMPORTING_ATOMICALLY);
+            }
+        }
+    }
+
+    private void set(List<SlotRange> ranges, SlotState state) {
+        slotsOf(ranges).forEach(slot -> set(slot, state));
+    }
+
+    private void set(int slot, SlotState state) {
+        states[slot] = (byte) state.ordinal();
+    }
+
+    private static IntStream slotsOf(List<SlotRange> ranges) {
+        return ranges.stream().flatMapToInt(range -> IntStream.rangeClosed(range.getFirst(), range.getLast()));
     }
 
     /// Identifies this object within the process, so that a caller can notice a change without keeping the map.
     public long serial() {
         return serial;
-    }
-
-    private void mark(List<SlotRange> ranges, byte place) {
-        for (var range : ranges) {
-            for (int slot = range.getFirst(); slot <= range.getLast(); slot++) {
-                places[slot] |= place;
-            }
-        }
     }
 
     /// A node's entry as shown to a client: with the address at which this client reaches the node.
@@ -157,52 +169,33 @@ public final class SlotMap {
         return replica;
     }
 
+    public SlotState stateOf(int slot) {
+        return STATES[states[slot] & ~FROZEN];
+    }
+
     /// Whether the slot belongs to this node's shard.
     public boolean isOwnShard(int slot) {
-        return (places[slot] & OWN) != 0;
+        return stateOf(slot).isOwned();
     }
 
-    /// Whether the slot belongs to this shard and is neither moving nor frozen, so that routing need not look at its
-    /// keys.
-    public boolean isSettled(int slot) {
-        return (places[slot] & (OWN | LEAVING | ARRIVING | ARRIVING_AT_ONCE | FROZEN)) == OWN;
-    }
-
-    /// Whether the slot belongs to this node's shard, and commands on it are not held back.
-    public boolean isServed(int slot) {
-        return (places[slot] & (OWN | FROZEN)) == OWN;
-    }
-
-    /// Whether keys of the slot are moving to this node's shard or away from it, one by one.
-    public boolean isMoving(int slot) {
-        return (places[slot] & (LEAVING | ARRIVING)) != 0;
-    }
-
-    /// Whether keys of the slot, which another shard owns, are moving here.
-    public boolean isArriving(int slot) {
-        return (places[slot] & (ARRIVING | ARRIVING_AT_ONCE)) != 0;
-    }
-
-    /// Whether this shard is receiving the slot by CLUSTER MIGRATESLOTS: it will own the slot as soon as it has
-    /// all keys.
-    public boolean isArrivingAtOnce(int slot) {
-        return (places[slot] & ARRIVING_AT_ONCE) != 0;
-    }
-
-    /// Whether commands on the slot are held back.
+    /// Whether commands on the slot are held back, for the last step of an atomic migration.
     public boolean isFrozen(int slot) {
-        return (places[slot] & FROZEN) != 0;
+        return (states[slot] & FROZEN) != 0;
     }
 
-    /// Whether the slot has moved to another shard, so that keys which are still here are old copies. Remains true
-    /// after this node was removed from the cluster.
-    public boolean isMovedAway(int slot) {
-        return (places[slot] & MOVED_AWAY) != 0;
+    /// Whether the slot belongs to this node's shard, and is not frozen.
+    public boolean isServed(int slot) {
+        return isOwnShard(slot) && !isFrozen(slot);
     }
 
-    /// The slots for which [#isMovedAway(int)] is true.
+    /// Whether the slot is [SlotState#OWNED] and not frozen. This is the usual case, and takes a single read.
+    public boolean isSettled(int slot) {
+        return states[slot] == SETTLED;
+    }
+
+    /// The slots that are [SlotState#MOVED_AWAY].
     public IntStream movedAway() {
-        return movedAway.stream().flatMapToInt(range -> IntStream.rangeClosed(range.getFirst(), range.getLast()));
+        return slotsOf(movedAway);
     }
 
     /// The source and the target of a slot that is moving; null if it is not moving.

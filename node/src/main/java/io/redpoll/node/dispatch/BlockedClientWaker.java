@@ -3,6 +3,7 @@ package io.redpoll.node.dispatch;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.command.Authorization;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -196,8 +197,7 @@ final class BlockedClientWaker {
         if (wait.command().isWrite && !mayWrite) {
             return true; // it is served when writes are no longer stopped
         }
-        var slots = state.slots();
-        if (slots.isMovedAway(key.slot()) && !slots.isArriving(key.slot())) {
+        if (state.slots().stateOf(key.slot()) == SlotState.MOVED_AWAY) {
             return false; // the key is an old copy, and its clients are about to be redirected
         }
         if (type != wait.awaited().type()) {
@@ -323,7 +323,7 @@ final class BlockedClientWaker {
     /// if it has not moved.
     private @Nullable CommandException redirect(KeyWait wait) {
         var slots = state.slots();
-        return slots.isMoving(key.slot()) && !inTransit.isInDoubt(wait.db(), key)
+        return slots.stateOf(key.slot()).isMovingKeyByKey() && !inTransit.isInDoubt(wait.db(), key)
                 ? Route.checkKeys(key.slot(), wait.command(), wait.session(), state, slots, 0, 1)
                 : null;
     }

@@ -2,6 +2,7 @@ package io.redpoll.node.dispatch;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
+import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.Flag;
 import io.redpoll.node.error.CommandException;
@@ -58,36 +59,66 @@ final class Route {
         // Restrictions are read first, because other threads change the map and then lift a restriction.
         int restrictions = state.restrictions();
         var slots = state.slots();
-        if (session.options().isLimitedToStaleKeys() && !slots.isMovedAway(slot)) {
+        if (session.options().isLimitedToStaleKeys() && slots.stateOf(slot) != SlotState.MOVED_AWAY) {
             return CommandException.TRY_AGAIN;
         }
-        boolean isOwn = slots.isServed(slot) || isInvited(slot, command, session, slots);
-        if (isOwn && !slots.isReplica() && (restrictions & (ServingState.REPLICA | DOWN)) == 0) {
-            return null;
-        }
-        if (session.caller() == Caller.CLIENT && slots.shardOfSlot(slot) != null) {
+        if ((restrictions & DOWN) != 0 && session.caller() == Caller.CLIENT && slots.shardOfSlot(slot) != null) {
             var down = checkDown(restrictions, command, state);
             if (down != null) {
                 return down;
             }
         }
-        if (isOwn && !slots.isReplica() && (restrictions & ServingState.REPLICA) == 0) {
-            return null;
+        if (slots.isSettled(slot) || belongsToThisShard(slot, command, session, slots)) {
+            boolean isReplica = slots.isReplica() || (restrictions & ServingState.REPLICA) != 0;
+            return isReplica ? checkOnReplica(restrictions, slot, command, session, state, slots) : null;
         }
+        return slots.isFrozen(slot)
+                ? checkFrozen(restrictions, session)
+                : redirectOrWait(slot, command, session, state, slots);
+    }
+
+    /// Whether this shard may run the command. On a slot that it does not own, it runs the commands of redirected
+    /// clients, and those that move keys or delete stale copies. A cancelled move may leave keys in a foreign slot.
+    private static boolean belongsToThisShard(int slot, Command command, Session session, SlotMap slots) {
+        return switch (slots.stateOf(slot)) {
+            case OWNED, MIGRATING -> !slots.isFrozen(slot);
+            case IMPORTING -> slots.isMaster() && (isRedirected(command, session) || movesKeys(command, session));
+            case IMPORTING_ATOMICALLY -> slots.isMaster() && session.caller() == Caller.INTERNAL;
+            case MOVED_AWAY -> session.options().isLimitedToStaleKeys();
+            case FOREIGN -> slots.isMaster() && movesKeys(command, session);
+        };
+    }
+
+    private static boolean isRedirected(Command command, Session session) {
+        return (session.options().isAsking() && !session.options().hasAwaitedMap()) || command.has(Flag.ASKING);
+    }
+
+    /// Routes a command that belongs to this shard, on a node that is not its master, or not yet.
+    private static @Nullable CommandException checkOnReplica(
+            int restrictions, int slot, Command command, Session session, ServingState state, SlotMap slots) {
         if (slots.isFrozen(slot)) {
-            // A script that holds the slot's lock may go on, because the last copy begins only after it has ended. A
-            // script that does not hold it yet is refused when it tries to take it.
-            return session.caller() == Caller.SCRIPT ? null : whileFrozen(restrictions);
+            return checkFrozen(restrictions, session);
         }
         // As in Redis, whose replicas serve the channels of their shard (cluster.c, getNodeByQuery).
         boolean suitsReplicas = command.has(Flag.PUBSUB) || (session.options().isReadonly() && command.isRead);
-        boolean mayStay = isOwn && suitsReplicas && !slots.isMaster();
-        if (isOwn && !mayStay && (restrictions & ServingState.BETWEEN_MASTERS) != 0) {
-            return LATER;
-        }
-        if (mayStay) {
+        if (suitsReplicas && !slots.isMaster()) {
             return null;
         }
+        if ((restrictions & ServingState.BETWEEN_MASTERS) != 0) {
+            return LATER;
+        }
+        return redirectOrWait(slot, command, session, state, slots);
+    }
+
+    /// A script that holds the slot's lock may continue, because the last copy begins only after it has ended. A script
+    /// that does not hold it yet is refused when it tries to take it.
+    private static @Nullable CommandException checkFrozen(int restrictions, Session session) {
+        return session.caller() == Caller.SCRIPT ? null : whileFrozen(restrictions);
+    }
+
+    /// Redirects a command, unless the next map may bring its slot here.
+    private static CommandException redirectOrWait(
+            int slot, Command command, Session session, ServingState state, SlotMap slots) {
         boolean mayBeOwnSoon = awaitsMap(slot, command, session, slots) || awaitsTransfer(slot, session, slots, state);
         return mayBeOwnSoon ? MAP_IS_OLD : elsewhere(slot, slots, session, state);
     }
@@ -117,10 +148,9 @@ final class Route {
         if (command.has(Flag.ASKING) && !session.options().isAsking()) {
             session.options().asking(true);
         }
-        boolean isMovingKeys = slots.isArriving(slot) && !slots.isArrivingAtOnce(slot);
         if (!session.options().isAsking()
                 || !slots.isMaster()
-                || isMovingKeys
+                || slots.stateOf(slot) == SlotState.IMPORTING
                 || System.nanoTime() - session.options().askedAtNs() >= MAP_WAIT_NS) {
             return false;
         }
@@ -130,24 +160,9 @@ final class Route {
 
     /// A script cannot wait, because it may have written already.
     private static boolean awaitsTransfer(int slot, Session session, SlotMap slots, ServingState state) {
-        return slots.isArrivingAtOnce(slot) && state.awaitsTransfer() && session.caller() == Caller.CLIENT;
-    }
-
-    /// Whether the command may use a slot that another shard owns: because its keys are moving here and the client
-    /// was redirected to them, or because this node moves the keys or deletes old copies. It may also move the keys
-    /// that a cancelled move has left here.
-    private static boolean isInvited(int slot, Command command, Session session, SlotMap slots) {
-        if (slots.isArrivingAtOnce(slot)) {
-            return slots.isMaster() && session.caller() == Caller.INTERNAL; // the copy is not complete
-        }
-        if (slots.isArriving(slot)) {
-            boolean isRedirected =
-                    session.options().isAsking() && !session.options().hasAwaitedMap();
-            return slots.isMaster() && (isRedirected || command.has(Flag.ASKING) || movesKeys(command, session));
-        }
-        return slots.isMovedAway(slot)
-                ? session.options().isLimitedToStaleKeys()
-                : slots.isMaster() && !slots.isOwnShard(slot) && movesKeys(command, session);
+        return slots.stateOf(slot) == SlotState.IMPORTING_ATOMICALLY
+                && state.awaitsTransfer()
+                && session.caller() == Caller.CLIENT;
     }
 
     /// Whether the command is MIGRATE or one of its internal commands. These work on the keys that are on this node.
@@ -159,8 +174,8 @@ final class Route {
     /// ASKING, it may continue to wait.
     static @Nullable CommandException checkWaiting(int slot, Command command, Session session, ServingState state) {
         var slots = state.slots();
-        boolean wasInvited = slots.isArriving(slot) && !slots.isArrivingAtOnce(slot) && slots.isMaster();
-        return wasInvited ? null : check(slot, command, session, state);
+        boolean isImporting = slots.stateOf(slot) == SlotState.IMPORTING && slots.isMaster();
+        return isImporting ? null : check(slot, command, session, state);
     }
 
     /// Routes a command on a slot whose keys are moving, depending on which of its keys are here. The slot's lock
@@ -175,7 +190,7 @@ final class Route {
         if (missing == 0 || !command.usesKeys() || movesKeys(command, session)) {
             return null;
         }
-        if (slots.isArriving(slot)) {
+        if (slots.stateOf(slot).isImporting()) {
             return present + missing > 1 ? CommandException.TRY_AGAIN : null;
         }
         if (isReturningKey(command, session) && !state.isEmptied(slot)) {
@@ -198,7 +213,7 @@ final class Route {
         if (elsewhere != null) {
             return elsewhere;
         }
-        if (!slots.isMoving(keys.slot())) {
+        if (!slots.stateOf(keys.slot()).isMovingKeyByKey()) {
             boolean isAtWrongNode = !slots.isOwnShard(keys.slot()) && keys.present() == 0;
             return isAtWrongNode && command.name.equals("migrate")
                     ? elsewhere(keys.slot(), slots, session, state)

@@ -347,7 +347,8 @@ final class ScriptDispatcher implements ScriptCalls {
             return;
         }
         var slots = state.slots();
-        boolean isHere = !slots.isMoving(key.slot()) || access.keys().existsIn(session.db(), key);
+        boolean isHere =
+                !slots.stateOf(key.slot()).isMovingKeyByKey() || access.keys().existsIn(session.db(), key);
         if (!isHere && Route.checkKeys(key.slot(), command, session, state, slots, 0, 1) != null) {
             throw CommandException.SCRIPT_NON_LOCAL_KEY;
         }

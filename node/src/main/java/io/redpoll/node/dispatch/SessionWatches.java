@@ -79,7 +79,7 @@ final class SessionWatches {
 
     private boolean isOutOfSight(SlotMap now, int database, Slice key) {
         int slot = key.slot();
-        if (!now.isMoving(slot)) {
+        if (!now.stateOf(slot).isMovingKeyByKey()) {
             return !now.isOwnShard(slot);
         }
         return !held.holds(slot) || !access.keys().existsIn(database, key);

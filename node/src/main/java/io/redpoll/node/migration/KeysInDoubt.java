@@ -1,6 +1,7 @@
 package io.redpoll.node.migration;
 
 import com.google.protobuf.ByteString;
+import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.process.HeapAccount;
@@ -155,7 +156,7 @@ final class KeysInDoubt implements AutoCloseable {
 
     private @Nullable SlotMove leaving(int slot) {
         var slots = dispatch.state().slots();
-        return slots.isMaster() && slots.isOwnShard(slot) && !slots.isArriving(slot) ? slots.move(slot) : null;
+        return slots.isMaster() && slots.stateOf(slot) == SlotState.MIGRATING ? slots.move(slot) : null;
     }
 
     @Override

@@ -97,7 +97,7 @@ public final class SlotImports implements AutoCloseable {
         if (owners.getFirst().equals(slots.self())) {
             throw CommandException.error("this node is already the owner of the slot range");
         }
-        if (wanted.stream().anyMatch(slots::isMoving)) {
+        if (wanted.stream().anyMatch(slot -> slots.stateOf(slot).isMovingKeyByKey())) {
             throw CommandException.error("all slot states must be STABLE to start a slot migration task.");
         }
         return owners.getFirst();

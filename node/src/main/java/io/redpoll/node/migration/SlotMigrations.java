@@ -140,7 +140,7 @@ public final class SlotMigrations implements AutoCloseable {
         if (wanted.stream().anyMatch(slot -> !slots.isOwnShard(slot))) {
             throw CommandException.error("Slots are not served by this node");
         }
-        if (wanted.stream().anyMatch(slots::isMoving)) {
+        if (wanted.stream().anyMatch(slot -> slots.stateOf(slot).isMovingKeyByKey())) {
             throw CommandException.error("Slots are already moving key by key. To finish, use cluster-cli rebalance");
         }
     }

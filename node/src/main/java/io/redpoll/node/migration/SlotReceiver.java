@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.buffer.Unpooled;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
+import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.dispatch.TooManyClientsException;
@@ -118,7 +119,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         long masterPeriod = state.masterPeriod();
         var slots = state.slots();
         var move = slots.move(request.getSlot());
-        if (move == null || move.getBegan() != request.getMoveBegan() || !slots.isArriving(move.getSlot())) {
+        if (move == null
+                || move.getBegan() != request.getMoveBegan()
+                || !slots.stateOf(move.getSlot()).isImporting()) {
             return "the slot is not moving to this node";
         }
         var source = slots.shard(move.getSource());
@@ -167,8 +170,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         if (!isSafeSoon(dispatch.journal().end())) {
             return NOT_SAFE;
         }
-        boolean isAnyLeft =
-                state.slots().isMovedAway(slot) && dispatch.keyspace().size(DATABASE, slot) > 0;
+        boolean isAnyLeft = state.slots().stateOf(slot) == SlotState.MOVED_AWAY
+                && dispatch.keyspace().size(DATABASE, slot) > 0;
         return masterPeriod == 0 || masterPeriod != state.masterPeriod() || isAnyLeft
                 ? "the target cannot delete its old copies of keys in hash slot " + slot + " now, try again"
                 : null;

@@ -1,6 +1,7 @@
 package io.redpoll.node.migration;
 
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.cluster.SlotState;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.InternalClient;
 import io.redpoll.node.dispatch.TooManyClientsException;
@@ -79,7 +80,8 @@ public final class StaleKeyCleaner {
 
     /// Returns the number of deleted keys; 0 if the slot is empty or moving back, or if writes are stopped.
     private int deleteSome(InternalClient client, int slot) throws InterruptedException {
-        if (!dispatch.state().slots().isMovedAway(slot) || dispatch.state().is(STOPS)) {
+        if (dispatch.state().slots().stateOf(slot) != SlotState.MOVED_AWAY
+                || dispatch.state().is(STOPS)) {
             return 0;
         }
         int count = client.writeUnlink(DATABASE, slot);
