@@ -36,6 +36,7 @@ class PackageDependenciesTest {
             List.of("family", "rebuild", "security", "pubsub", "cluster"),
             List.of("changes"),
             List.of("dispatch", "bus", "shard"),
+            List.of("replay"),
             List.of("persistence", "scripting", "migration"),
             List.of("introspection", "replication", "server"));
 

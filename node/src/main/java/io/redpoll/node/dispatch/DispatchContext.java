@@ -265,7 +265,7 @@ public final class DispatchContext implements AutoCloseable {
         return observers.notifications();
     }
 
-    KeyWaits keyWaits() {
+    public KeyWaits keyWaits() {
         return keyWaits;
     }
 }

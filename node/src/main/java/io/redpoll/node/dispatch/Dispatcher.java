@@ -51,9 +51,6 @@ public final class Dispatcher implements Runner {
     /// A batch ends early when it takes longer than this, so that the event loop can serve other clients.
     private static final long BATCH_NS_MAX = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /// Commands with more arguments run on a worker thread: each argument may take several hundred nanoseconds.
-    static final int ARGUMENTS_ON_LOOP_MAX = 2000;
-
     /// The argument limit for commands that cannot move to a worker thread. CLUSTER ADDSLOTS needs one argument per
     /// slot.
     private static final int ARGUMENTS_OF_STAYING_MAX = 20_000;
@@ -197,7 +194,7 @@ public final class Dispatcher implements Runner {
     }
 
     /// Makes this dispatcher wait for locks without a time limit. For a thread that serves no other client.
-    void waitForLocks() {
+    public void waitForLocks() {
         held.bePatient();
     }
 
@@ -279,7 +276,7 @@ public final class Dispatcher implements Runner {
         }
     }
 
-    Command commandOf(Session session, Requests requests, int request) {
+    public Command commandOf(Session session, Requests requests, int request) {
         return (session.caller() == Caller.INTERNAL ? originalFinder : finder).find(requests, request);
     }
 
@@ -454,7 +451,7 @@ public final class Dispatcher implements Runner {
     /// Runs a command that was admitted.
     private void execute(Session session, Command command, Call call, Requests requests, int request) {
         executing = true;
-        if (call.count() > ARGUMENTS_ON_LOOP_MAX) {
+        if (call.count() > LoopLimits.ARGUMENTS_MAX) {
             requireFewArguments(command, call);
             if (call.count() > CommandMemory.ARGUMENTS_MAX && !call.isFromServer()) {
                 throw CommandException.NEEDS_TOO_MUCH; // before a worker thread keeps them while it waits for a lock

@@ -20,14 +20,8 @@ import io.redpoll.node.store.FieldNames;
 import io.redpoll.node.store.KeyChangeListener;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Removal;
-import io.redpoll.node.store.ReplicaFullException;
-import io.redpoll.node.store.StoreException;
-import io.redpoll.platform.bytes.BufferTooLongException;
 import io.redpoll.platform.bytes.Slice;
-import io.redpoll.platform.bytes.TextTooLongException;
 import io.redpoll.platform.process.MemoryCeiling;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /// Runs one command whose slots are locked. This is the last part of the command path, and is the same for a client, a
@@ -38,8 +32,6 @@ import org.jspecify.annotations.Nullable;
 final class Execution implements KeyChangeListener {
     /// A longer write moves to a worker thread, because its bytes are copied several times.
     private static final int WRITE_ON_LOOP_BYTES_MAX = 32 << 20;
-
-    private static final Logger LOG = Logger.getLogger(Execution.class.getName());
 
     /// A transaction or script that adds less data is not stopped half-way because others have filled the process.
     private static final int SMALL_GROUP_BYTES_MAX = 1 << 20;
@@ -200,10 +192,10 @@ final class Execution implements KeyChangeListener {
             assert access.changes() == 0 : command + " has changed data and is to begin again";
             throw beginsAgain;
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
-            failure = errorOf(command, e);
+            failure = HandlerErrors.of(command, e);
         } finally {
             isReplyLost = session.replyLimit().endReply(mark);
-            if (call.count() > Dispatcher.ARGUMENTS_ON_LOOP_MAX) {
+            if (call.count() > LoopLimits.ARGUMENTS_MAX) {
                 access.forgetSources();
             }
         }
@@ -265,21 +257,6 @@ final class Execution implements KeyChangeListener {
     /// Whether a key of the command may be read. A blocked client is served without the locks of its other keys.
     private boolean isLocked(Command command, Slice key) {
         return !command.has(Flag.BLOCKING) || held.holds(key.slot());
-    }
-
-    /// Converts an exception from a handler to the error that the caller sees.
-    static CommandException errorOf(Command command, Throwable thrown) {
-        return switch (thrown) {
-            case CommandException error -> error;
-            case StoreException refusal -> CommandException.of(refusal);
-            case ReplicaFullException full -> CommandException.error(String.valueOf(full.getMessage()));
-            case BufferTooLongException _ -> CommandException.REPLY_TOO_LONG;
-            case TextTooLongException _ -> CommandException.TEXT_TOO_LONG;
-            default -> {
-                LOG.log(Level.SEVERE, "Command " + command + " failed because of a bug in Redpoll", thrown);
-                yield CommandException.INTERNAL;
-            }
-        };
     }
 
     /// Journals and reports the current state of the keys of a command that failed half-way.

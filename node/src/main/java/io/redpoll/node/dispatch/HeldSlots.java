@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 ///
 /// Consecutive commands on one slot keep its lock. Several locks are taken in ascending order, so that two threads
 /// cannot deadlock. Used by one thread.
-final class HeldSlots {
+public final class HeldSlots {
     private static final int NONE = -1;
 
     /// How long to wait for a lock that a slow command may hold.
@@ -50,14 +50,14 @@ final class HeldSlots {
     private int lockedCount;
 
     /// @param longCommands the slow commands, which may hold locks for a long time
-    HeldSlots(SlotLocks locks, LongCommands longCommands) {
+    public HeldSlots(SlotLocks locks, LongCommands longCommands) {
         this.briefLocks = locks;
         this.locks = locks;
         this.longCommands = longCommands;
     }
 
     /// Removes the time limit for waiting for a lock.
-    void bePatient() {
+    public void bePatient() {
         isPatient = true;
     }
 
@@ -143,7 +143,7 @@ final class HeldSlots {
     /// Locks this slot, and releases all other locks.
     ///
     /// @throws CommandException if a slow command holds the lock
-    void hold(int slot) {
+    public void hold(int slot) {
         if (slot != single) {
             release();
             if (!tryLock(slot, false)) {
@@ -156,7 +156,7 @@ final class HeldSlots {
     /// Locks all slots.
     ///
     /// @throws CommandException if a slow command holds one of the locks; this thread then holds none
-    void holdAll() {
+    public void holdAll() {
         release();
         patienceNs = SlotLocks.PATIENCE_NS;
         int slot = 0;
@@ -200,7 +200,7 @@ final class HeldSlots {
     }
 
     /// Tells other threads not to wait for the locks that are held now, or are taken until [#keepBriefly()].
-    void keepForLong() {
+    public void keepForLong() {
         locks = locks.forLongCommands();
         if (single != NONE) {
             locks.keepForLong(single);
@@ -210,15 +210,15 @@ final class HeldSlots {
         }
     }
 
-    void keepBriefly() {
+    public void keepBriefly() {
         locks = briefLocks;
     }
 
-    boolean holdsAll() {
+    public boolean holdsAll() {
         return all;
     }
 
-    boolean holdsAny() {
+    public boolean holdsAny() {
         return all || single != NONE || lockedCount > 0;
     }
 
@@ -235,12 +235,12 @@ final class HeldSlots {
     }
 
     /// Begins a new set of slots, which [#lockAdded()] locks. Releases the locks held before.
-    void begin() {
+    public void begin() {
         release();
     }
 
     /// Adds a slot to the set, unless it is there already.
-    void add(int slot) {
+    public void add(int slot) {
         if (severalCount == several.length) {
             compact();
             if (severalCount > several.length / 2) {
@@ -267,7 +267,7 @@ final class HeldSlots {
     /// Locks the slots that were added.
     ///
     /// @throws CommandException if a slow command holds one of the locks; this thread then holds none
-    void lockAdded() {
+    public void lockAdded() {
         if (!tryLockAdded()) {
             throw refusal();
         }
@@ -376,7 +376,7 @@ final class HeldSlots {
     }
 
     /// Releases all locks, and clears the set.
-    void release() {
+    public void release() {
         if (single != NONE) {
             locks.unlock(single);
             single = NONE;

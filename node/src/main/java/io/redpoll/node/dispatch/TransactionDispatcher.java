@@ -38,9 +38,6 @@ final class TransactionDispatcher {
     /// The most elements that SCAN and similar commands look at if no count is given.
     private static final long COUNT_BY_DEFAULT = 10;
 
-    /// A transaction that runs for longer was underestimated, and hands off its event loop.
-    static final long ON_LOOP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
-
     private final Dispatcher dispatcher;
     private final ServingState state;
     private final Notifications notifications;
@@ -356,7 +353,7 @@ final class TransactionDispatcher {
         try {
             for (int i = 0; i < queued.count(); i++) {
                 long elapsedNs = timer.sinceNs() - beganNs;
-                if (elapsedNs > ON_LOOP_NS_MAX) {
+                if (elapsedNs > LoopLimits.TRANSACTION_NS_MAX) {
                     dispatcher.handoff().begin();
                 }
                 runOne(session, i, elapsedNs);

@@ -1,7 +1,7 @@
 package io.redpoll.node.persistence;
 
-import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.Disk;
+import io.redpoll.node.replay.Applier;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;

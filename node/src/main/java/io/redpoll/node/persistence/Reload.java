@@ -1,8 +1,8 @@
 package io.redpoll.node.persistence;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.replay.Applier;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.file.PrivateFiles;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.redpoll.node.replication;
 
 import com.google.protobuf.ByteString;
-import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.persistence.ReceivedCommands;
+import io.redpoll.node.replay.Applier;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.ReplicaFullException;

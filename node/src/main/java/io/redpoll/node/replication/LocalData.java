@@ -1,7 +1,6 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.dispatch.Expirer;
 import io.redpoll.node.journal.Journal;
@@ -9,6 +8,7 @@ import io.redpoll.node.persistence.Recovery;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.persistence.SnapshotStarter;
+import io.redpoll.node.replay.Applier;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.time.MonotonicClock;

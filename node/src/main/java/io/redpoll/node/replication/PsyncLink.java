@@ -2,9 +2,9 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.dispatch.MasterStreamApplier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Journal;
+import io.redpoll.node.replay.MasterStreamApplier;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.ReplicationChain;

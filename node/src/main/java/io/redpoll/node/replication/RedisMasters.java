@@ -1,9 +1,9 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.config.ReplicationConfig;
-import io.redpoll.node.dispatch.MasterStreamApplier;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.journal.EpochTable;
+import io.redpoll.node.replay.MasterStreamApplier;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.tls.TlsContext;

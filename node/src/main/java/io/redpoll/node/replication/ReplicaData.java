@@ -1,9 +1,9 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
-import io.redpoll.node.dispatch.Applier;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
+import io.redpoll.node.replay.Applier;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.store.LoadLimit;

@@ -1,7 +1,7 @@
 package io.redpoll.node.scripting;
 
 import io.redpoll.lua.LuaString;
-import io.redpoll.node.dispatch.StoredLibraries;
+import io.redpoll.node.replay.StoredLibraries;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -54,6 +54,8 @@ import io.redpoll.node.persistence.Reload;
 import io.redpoll.node.persistence.RespSnapshotEncoder;
 import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.SnapshotStarter;
+import io.redpoll.node.replay.Applier;
+import io.redpoll.node.replay.Replay;
 import io.redpoll.node.server.SelectCommands;
 import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;

@@ -34,6 +34,7 @@ import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.persistence.DumpCommands;
+import io.redpoll.node.replay.Applier;
 import io.redpoll.node.store.ElementIterator;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Snapshot;
@@ -577,7 +578,7 @@ class UnderestimatedWorkTest {
 
         void slow(Call call) {
             call.expect(call.longAt(2));
-            work(TransactionDispatcher.ON_LOOP_NS_MAX);
+            work(LoopLimits.TRANSACTION_NS_MAX);
             wasKnown.add(keyspace.locks().isHeldForLong(call.at(1).slot()));
             call.reply().ok();
         }

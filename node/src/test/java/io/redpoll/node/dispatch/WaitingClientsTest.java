@@ -21,6 +21,7 @@ import io.redpoll.node.family.StreamReadCommands;
 import io.redpoll.node.family.StringCommands;
 import io.redpoll.node.memory.Slab;
 import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.replay.Applier;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.Type;
 import io.redpoll.platform.bytes.Slice;

@@ -1,4 +1,4 @@
-package io.redpoll.node.dispatch;
+package io.redpoll.node.replay;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.changes.ChangeNotifier;
@@ -11,6 +11,12 @@ import io.redpoll.node.command.DispatchControl;
 import io.redpoll.node.command.Handler;
 import io.redpoll.node.command.KeyPositions;
 import io.redpoll.node.command.ScriptCalls;
+import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.dispatch.HandlerErrors;
+import io.redpoll.node.dispatch.HeldSlots;
+import io.redpoll.node.dispatch.KeyWaits;
+import io.redpoll.node.dispatch.LongCommands;
+import io.redpoll.node.dispatch.LoopLimits;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.session.Caller;
@@ -399,7 +405,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void runParsed(long beganNs) {
         for (int i = 0; i < requests.count(); i++) {
-            if (System.nanoTime() - beganNs > TransactionDispatcher.ON_LOOP_NS_MAX) {
+            if (System.nanoTime() - beganNs > LoopLimits.TRANSACTION_NS_MAX) {
                 handOffLoop();
             }
             run(i);
@@ -429,7 +435,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         // Clients may have taken the heap while the command waited for its locks.
         access.requireReplicaHeap((long) CommandMemory.ARGUMENT_BYTES * call.count());
         access.watching(isServed && (notifier.isNeeded() || waits.isActive()));
-        if (call.count() > Dispatcher.ARGUMENTS_ON_LOOP_MAX) {
+        if (call.count() > LoopLimits.ARGUMENTS_MAX) {
             handOffLoop();
         }
         try {
@@ -457,7 +463,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         } catch (LoadTooLargeException e) {
             throw e; // as an error, it would only skip the command
         } catch (RuntimeException e) {
-            var error = Execution.errorOf(command, e);
+            var error = HandlerErrors.of(command, e);
             throw error == CommandException.INTERNAL ? e : error;
         } finally {
             call.memory().release();

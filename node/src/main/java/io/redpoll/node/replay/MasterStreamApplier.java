@@ -1,9 +1,11 @@
-package io.redpoll.node.dispatch;
+package io.redpoll.node.replay;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Command;
 import io.redpoll.node.command.CommandMemory;
 import io.redpoll.node.command.Flag;
+import io.redpoll.node.dispatch.DispatchContext;
+import io.redpoll.node.dispatch.Dispatcher;
 import io.redpoll.node.session.Caller;
 import io.redpoll.node.session.DiscardingConnection;
 import io.redpoll.node.session.Session;

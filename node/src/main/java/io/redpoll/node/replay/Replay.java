@@ -1,6 +1,7 @@
-package io.redpoll.node.dispatch;
+package io.redpoll.node.replay;
 
 import io.redpoll.node.command.CommandMemory;
+import io.redpoll.node.dispatch.DispatchContext;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.platform.bytes.HashSlot;
 import io.redpoll.platform.bytes.Slice;

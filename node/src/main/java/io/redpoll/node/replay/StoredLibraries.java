@@ -1,4 +1,4 @@
-package io.redpoll.node.dispatch;
+package io.redpoll.node.replay;
 
 import io.redpoll.node.error.CommandException;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.redpoll.node.dispatch;
+package io.redpoll.node.replay;
 
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.redpoll.node.command.Call;
